@@ -16,9 +16,10 @@ import (
 // This file is the API for Go functions in a pipeline. It puts typed values on top of package
 // invoke, which passes events, state and results as JSON.
 
-// Retry is the error with which a function says that it cannot handle an event now, for example while
-// a database is away. Return it as it is, or wrapped with %w. Weir discards the event's effects, and
-// repeats the event after a pause, for as long as it takes. The event never goes to on_error for that.
+// Retry is the error with which a function says that it cannot handle an event now, for example
+// while a database is unavailable. Return it as it is, or wrapped with %w. Weir discards the
+// event's effects, and repeats the event after a pause, for as long as it takes. Retry never sends
+// the event to on_error.
 var Retry = invoke.ErrRetry //nolint:errname // it has the same name in every SDK
 
 // RetryKey is [Retry] for a cause that concerns only the event's key, such as a locked account. The
@@ -151,8 +152,8 @@ func (c *Context[S, R]) CancelTimer(name string) {
 }
 
 // ID returns an idempotency key for effects outside Weir, as "topic/partition/offset" followed by
-// an index for each flat_map. It is empty for a timer, and unless the record has come from its source
-// on a single path of filter, map, set, route, flat_map and deduplicate operators.
+// an index for each flat_map. It is empty for a timer. A record has an ID only if it has come from
+// its source on a single path of filter, map, set, route, flat_map and deduplicate operators.
 func (c *Context[S, R]) ID() string {
 	e := c.event
 	if e.Topic == "" {

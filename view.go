@@ -35,14 +35,16 @@ type (
 	// ViewQuery selects a page with the fields Where, Limit, Descending and Page.
 	ViewQuery = viewclient.Query
 
-	// ViewAsOf is embedded in each reply. It has the Checkpoint and its Age. Incomplete tells why the
-	// reply may lack an effect or a row, and is usually empty.
+	// ViewAsOf is embedded in each reply. It has the Checkpoint and its Age. Incomplete is usually
+	// empty. Otherwise it tells why the reply may lack a row, or the effect of a record that the
+	// read waited for, as when the window of that record is still open.
 	ViewAsOf = viewclient.AsOf
 
 	// ViewRow has the Row of a key, which is nil if there is none.
 	ViewRow[R any] = viewclient.Row[R]
 
-	// ViewPage has Rows. Unless Next is empty, it is the Page of the query that continues the list.
+	// ViewPage has Rows. If Next is not empty, more rows follow: set ViewQuery.Page to Next to get
+	// them.
 	ViewPage[R any] = viewclient.Page[R]
 
 	// ViewUpdate brings a copy of a view to a checkpoint. Empty the copy if Reset is true, and then
@@ -64,7 +66,8 @@ func AfterOffset(topic string, partition int32, offset int64) ViewWait {
 	return viewclient.AfterOffset(topic, partition, offset)
 }
 
-// MinCheckpoint makes a read wait for a checkpoint, such as that of a notification.
+// MinCheckpoint makes a read wait for a checkpoint, such as the one named in a request that the job
+// has posted to your service. The reply then includes the results in that request.
 func MinCheckpoint(id uint64) ViewWait { return viewclient.MinCheckpoint(id) }
 
 // WaitAtMost limits the wait of a read. The default is ten seconds, and the maximum a minute.

@@ -35,8 +35,10 @@ func (c *collector) Describe(to chan<- *prometheus.Desc) {
 
 // Collect implements prometheus.Collector.
 func (c *collector) Collect(to chan<- prometheus.Metric) {
+	// Own covers only this instance, so that the metrics of all instances can be summed. In a
+	// cluster, the verdict is about the whole job, so it comes from the status of all instances.
 	status := jobstatus.Complete(c.job.Own())
-	if status.Peers != nil { // in a cluster, the verdict needs the other instances too
+	if status.Peers != nil {
 		status.Verdict = jobstatus.Complete(c.job.Status()).Verdict
 	}
 

@@ -29,7 +29,7 @@ type DeadLetter struct {
 	// record, if a single one was the cause.
 	Position string `json:"position"`
 	Origin   string `json:"origin,omitempty"`
-	// Timestamp is that of the record, and not the time of the failure.
+	// Timestamp is the one that the failed record had, and not the time of the failure.
 	Timestamp time.Time `json:"timestamp,omitzero"`
 	Operator  string    `json:"operator"`
 	Error     string    `json:"error"`
@@ -83,8 +83,8 @@ func (s *Server) deadLetters(w http.ResponseWriter, r *http.Request) {
 }
 
 // serveRecords serves a protected route that lists records. It calls read with recordsTimeout, and
-// responds with a JSON object that has the list under the name member. action names the request if
-// access is refused.
+// responds with a JSON object that holds the list. The parameter member is the list's key in that
+// object, and action names the request in the error if access is refused.
 func serveRecords[T any](s *Server, w http.ResponseWriter, r *http.Request, action, member string,
 	read func(context.Context) ([]T, error),
 ) {

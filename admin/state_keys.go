@@ -25,12 +25,13 @@ const (
 	MaxStateReplyBytes = 8 << 20
 )
 
-// KeysReader is a StateReader that can read several keys at once.
+// KeysReader is a StateReader that can read several keys at once. The server has the POST route
+// only if Options.State implements it.
 type KeysReader interface {
 	StateReader
-	// LookupKeys reads all keys from one committed checkpoint. It returns a JSON object whose member
-	// entries has the result of Lookup for each key, or null. It fails as Lookup does, and with the
-	// reason TooLarge if the object would exceed MaxStateReplyBytes.
+	// LookupKeys reads all keys from one committed checkpoint. It returns a JSON object in which
+	// "entries" has the result of Lookup for each key, or null. It fails as Lookup does, and with
+	// the reason TooLarge if the object would exceed MaxStateReplyBytes.
 	LookupKeys(ctx context.Context, operator string, keys []string) ([]byte, error)
 }
 

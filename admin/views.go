@@ -17,8 +17,9 @@ import (
 
 const viewsPath = "/api/v1/views"
 
-// maxViewConnections, plus connections.extra, is the number of open connections above which
-// requests for views are refused. That leaves 32 connections for probes and the other routes.
+// maxViewConnections is the number of open connections above which requests for views are refused.
+// That leaves 32 connections for probes and the other routes. The server raises both this limit and
+// maxConnections by the result of heldByViews.
 const maxViewConnections = maxConnections - 32
 
 // ViewServer answers the authorized requests below /api/v1/views. Any goroutine may call it.
@@ -26,11 +27,14 @@ type ViewServer interface {
 	http.Handler
 	// Interrupt ends the streams and the waiting reads, because the server is shutting down.
 	Interrupt()
-	// Stats describes the views that are declared or have been read.
+	// Stats describes the views that are declared (loaded before their first read) or have been
+	// read.
 	Stats() []ViewStats
 }
 
-// heldByViews returns the number of connections that streams and waiting reads may hold.
+// heldByViews returns the number of connections that streams and waiting reads may hold. A
+// ViewServer gives it with the optional method MaxHeld. Without that method, such requests count
+// against the ordinary limits.
 func heldByViews(views ViewServer) int {
 	if v, ok := views.(interface{ MaxHeld() int }); ok {
 		return v.MaxHeld()
@@ -82,7 +86,8 @@ func (s *Server) withViews(others http.Handler) http.Handler {
 }
 
 // authorizeViews returns nil if r has the read-only token, or if authorize accepts r. If the server
-// has a read-only token, each refusal asks for a token, since that would admit a remote client too.
+// has a read-only token, a refusal always asks for a token and never for a local client, because
+// that token admits remote clients too.
 func (s *Server) authorizeViews(r *http.Request) *StateError {
 	token, sent := bearerToken(r)
 	if sent && s.opts.ReadToken != "" && equalTokens(token, s.opts.ReadTokenFile.Or(s.opts.ReadToken)) {

@@ -17,8 +17,8 @@ import (
 // Automatic records the savepoint that a job keeps before an edit or a rebuild. It is for Weir's
 // own packages, and is stored as <job>/upgrades/<name of the savepoint>.json.
 //
-// The savepoint has no files of its own until its first use. Until then, Collect keeps its
-// checkpoint.
+// At first the savepoint is only this record, which makes Collect keep its checkpoint. The files of
+// the checkpoint are copied into a real savepoint only when the savepoint is first used.
 type Automatic struct {
 	Checkpoint record.CheckpointID `json:"checkpoint"`
 	Run        string              `json:"run"`
@@ -80,7 +80,7 @@ func (c *Catalog) Automatic(ctx context.Context, name string) (*Automatic, error
 // AutomaticNames returns the names of the job's automatic savepoints, newest first.
 func (c *Catalog) AutomaticNames(ctx context.Context) ([]string, error) {
 	files, err := c.store.List(ctx, c.upgradesFolder())
-	if err != nil && !lacksTopic(err) {
+	if err != nil && !lacksTopic(err) { // a store in Kafka is empty until its topic exists
 		return nil, fmt.Errorf("listing the automatic savepoints of %s: %w", c.job, err)
 	}
 	return c.automaticAmong(files), nil

@@ -12,9 +12,10 @@ import (
 type Bound struct {
 	// Until is "end", or a time in the form of RFC 3339.
 	Until string `json:"until"`
-	// Sources has an entry for each source of the job's first plan.
+	// Sources has an entry for each source in the plan with which the run began.
 	Sources []SourceBound `json:"sources"`
-	// Offsets is the number of offsets between the start of the run and its ends.
+	// Offsets is the total that the run has to read: the end offset minus the start offset, summed
+	// over all partitions.
 	Offsets int64 `json:"offsets"`
 }
 

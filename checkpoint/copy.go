@@ -38,7 +38,8 @@ func (s *Saved) CopyTo(ctx context.Context, other *Catalog, scratch string) (err
 		return fmt.Errorf("savepoint %s was replaced during the copy; try again", s.Name)
 	}
 
-	// A pin with the token of the files keeps a sweep of the target from removing them.
+	// Until savepointFile is written, the copied files look like the remains of a dead writer, and a
+	// sweep of the target store would remove them. A pin with the token in their names prevents that.
 	pin := &Pin{store: target.store, folder: path.Join(s.Job, pinFolder, "copy"), token: s.token()}
 	if err := pin.extend(ctx, time.Now()); err != nil {
 		return err
@@ -49,6 +50,7 @@ func (s *Saved) CopyTo(ctx context.Context, other *Catalog, scratch string) (err
 	if err := s.copyFiles(ctx, pin, folder, filepath.Join(scratch, "file")); err != nil {
 		return err
 	}
+	// Renew fails if the pin has expired, in which case a sweep may have removed some of the files.
 	if err := pin.Renew(ctx, time.Now()); err != nil {
 		return err
 	}

@@ -16,7 +16,8 @@ import (
 
 // A checkpoint waits for its fsyncs, and each takes as long as the disk is busy with others' writes.
 // The methods here run fsyncs at the same time where their order does not matter. A checkpoint then
-// waits for three in a row:
+// waits for three rounds of fsyncs, one for each line below. ∥ joins the fsyncs of one round, and
+// "name" is the fsync of the directory that holds the file:
 //
 //	state file     content ∥ name
 //	manifest       content ∥ its new directory
@@ -35,14 +36,15 @@ func together(a, b func() error) (errA, errB error) {
 	return a(), <-done
 }
 
-// publishManifest is for a name whose directory no other name shares. It makes the directory
-// durable while it syncs the content. The name comes last, because recovery may commit a checkpoint
-// as soon as its manifest is there.
+// publishManifest is the publisher for a manifest, which gets a new directory of its own. It makes
+// that directory durable while it syncs the content. The name comes last, because recovery may commit
+// a checkpoint as soon as its manifest is there.
 func (d *Dir) publishManifest(ctx context.Context, f *os.File, from string, blob record.Blob) error {
 	to := d.path(blob.Name)
 	err, folderErr := together(func() error { return d.disk.sync(f) },
 		func() error { return d.makeFolder(filepath.Dir(to)) })
-	if err == nil && errors.Is(folderErr, fs.ErrNotExist) { // a Remove has pruned a directory above
+	// A concurrent Remove has deleted an empty parent directory. d.name creates it again.
+	if err == nil && errors.Is(folderErr, fs.ErrNotExist) {
 		return d.name(ctx, from, blob)
 	}
 	if err := errors.Join(err, folderErr); err != nil {
@@ -51,8 +53,8 @@ func (d *Dir) publishManifest(ctx context.Context, f *os.File, from string, blob
 	}
 	failpoint.Pass(failpoint.FileUnpublished)
 	switch err := d.disk.link(from, to); {
-	// The name is taken, or a concurrent Remove has pruned the new directory. The method name
-	// handles both.
+	// The name is taken, or a concurrent Remove has deleted the new directory while it was empty.
+	// d.name handles both cases.
 	case errors.Is(err, fs.ErrExist), errors.Is(err, fs.ErrNotExist):
 		return d.name(ctx, from, blob)
 	case err != nil:
@@ -98,7 +100,9 @@ func (d *Dir) syncExisting(ctx context.Context, blob record.Blob) error {
 	}
 	defer f.Close()
 	if err := d.disk.sync(f); err != nil {
-		return fmt.Errorf("%w: %w", ErrSync, err) // also on a full disk, because this file is not written again
+		// Unlike in syncError, a full disk counts as ErrSync too, because a retry would find this same
+		// file and not write it again.
+		return fmt.Errorf("%w: %w", ErrSync, err)
 	}
 	return d.disk.syncFolder(filepath.Dir(d.path(blob.Name)))
 }
@@ -126,7 +130,8 @@ func (d *Dir) syncManifest(location string) error {
 		return fmt.Errorf("manifest %q: %w", location, ErrName)
 	}
 	err := d.disk.syncFolder(d.path(path.Dir(location)))
-	if err != nil && !errors.Is(err, fs.ErrNotExist) { // else it was committed and collected meanwhile
+	// A missing directory is no error: the checkpoint was committed and collected in the meantime.
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("syncing manifest %s: %w", location, err)
 	}
 	return nil

@@ -29,8 +29,9 @@ func (system) create(path string) (*os.File, error) {
 
 func (system) sync(f *os.File) error { return syncError(f.Sync()) }
 
-// syncError marks a failed fsync as ErrSync, after which the process must exit. A full disk is the
-// exception: the file is then discarded and written again.
+// syncError marks a failed fsync as ErrSync, after which the process must exit, because a second
+// fsync may succeed although the content is lost. A full disk is the exception: the file is then
+// discarded and written again.
 func syncError(err error) error {
 	if err == nil || errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
 		return err

@@ -23,7 +23,7 @@
 // directory (fsync). Readers therefore see a file whole or not at all, and two writers of one name
 // cannot both win.
 //
-// A Catalog overlaps those fsyncs whose order does not matter (dir_overlap.go). A manifest still
+// To save time, a Catalog runs some of these fsyncs concurrently (dir_overlap.go). A manifest still
 // appears whole or not at all. A file of state may be partial after a power cut, but only if its
 // upload had not returned, so no manifest names it.
 //
@@ -31,19 +31,22 @@
 // upload, on the condition that its name is free. A request whose response was lost is retried, and
 // succeeds if the name already has the same content. If a server lacks conditional writes, the
 // store checks before and after each write. That misses one race: two concurrent writers of
-// different content under one name may both succeed, and the last write wins. No two runs of a job
-// share a name.
+// different content under one name may both succeed, and the last write wins. The files of
+// checkpoints are safe from that race, because no two runs of a job use the same file name.
 //
 // In a Kafka topic, a file exists once all in-sync replicas have its entry; see package kafkastore.
-// That package relies on the layout above to tell which names have only one author.
+// That package relies on the layout above to tell the names that only one process creates from those
+// for which several processes may race.
 //
 // # Traps
 //
 //   - A hard link shares bytes. Uploads link files that their owner promises never to change;
-//     Pebble keeps that promise for its tables and unlinks them when obsolete, which leaves the
-//     link intact. Files that Pebble appends to are copied by it for each of its checkpoints.
-//   - Names of Pebble's files repeat after a restore with other content, hence the run in every
-//     name. Create refuses other content under a taken name, so a mistake shows at once.
+//     Pebble keeps that promise for its SSTables and unlinks them when obsolete, which leaves the
+//     link intact. Pebble appends to some other files, but puts copies of those into its
+//     checkpoints, so linking them is safe too.
+//   - After a restore, Pebble reuses file names for other content, so every stored name includes
+//     the name of the run. Create refuses other content under a taken name, so a mistake shows at
+//     once.
 //   - A collector cannot know that another run is dead, especially if its own process was paused
 //     for an hour. A run's name therefore includes its attempt, and a collector removes orphaned
 //     blobs only of attempts before its own.
@@ -69,7 +72,8 @@
 //	repair     A rebuild or a rollback. The job replays its input with the right pipeline, and then
 //	           corrects the rows in its upsert topics that differ from the result.
 //	cut        The offsets that the job had reached when the repair began. The replay ends there.
-//	horizon    The time before which a rebuild leaves rows alone, because Kafka has deleted input.
+//	horizon    The time from which Kafka still has the input. A rebuild cannot compute earlier rows
+//	           again, so it leaves them as they are.
 //	kept       Left out of a repair. A kept query continues with the state and the rows that it had.
 //	former     From before the edit or the repair, as in "the former pipeline".
 //	settled    A checkpoint is settled if its results reflect all input before its offsets, apart
@@ -84,6 +88,7 @@
 //	token      The last part of a pin's name. Files that are stored under it stay while the pin lives.
 //	query      The part of a pipeline that computes one output topic.
 //	head start The state that weir rebuild computes beside the running job (head_start.go).
+//	position   The point at which a source resumes reading one partition (record.Position).
 //	clock      The event times and the watermark that a position stores for its partition.
 //	cursor     The next offset that a sink copies from its topic to a destination, such as PostgreSQL.
 //	redrive    To write a dead letter to an input topic again, with weir dlq redrive.

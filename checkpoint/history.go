@@ -12,11 +12,12 @@ import (
 // computes one output topic.
 
 // History records the edits and the repairs that a later repair must know of. It is for Weir's own
-// packages. Its values are never changed.
+// packages. A History is never modified once it is built.
 type History struct {
 	// Tables has a digest of the connector options of each source that is a table.
 	Tables map[string]string `json:"tables,omitempty"`
-	// Mixed names the tables with stored rows that were decoded under other options.
+	// Mixed names the tables whose connector options have changed since they were loaded. Some of
+	// their stored rows were decoded under the earlier options.
 	Mixed []string `json:"mixed,omitempty"`
 	// Queries has an entry for the topic of each sink.
 	Queries map[string]QueryHistory `json:"queries,omitempty"`
@@ -56,8 +57,8 @@ func (in FormerInput) IsIn(positions []record.Position) bool {
 }
 
 // IsLostAfter reports whether the query went on reading the topic after checkpoint n, which has the
-// given positions. A replay from n would then lack those records. A topic that a later edit has
-// added and removed again does not count.
+// given positions. A replay from n would then lack those records. The result is false if
+// checkpoint n has no position in the topic, as when edits after n have added and removed it.
 func (in FormerInput) IsLostAfter(n record.CheckpointID, positions []record.Position) bool {
 	return in.Until > n && in.IsIn(positions)
 }

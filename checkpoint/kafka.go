@@ -17,8 +17,10 @@ type (
 	KafkaError = kafkastore.Error
 )
 
-// openKafka opens the store in a topic for a job, and creates the topic if it is missing. In the
-// mode Deciding, each read proves that it is current.
+// openKafka opens the store in a topic for a job, and creates the topic if it is missing. A job
+// acts on what it reads, so it uses the mode Deciding. A read then first writes a sync record to
+// the topic, which proves that it does not miss the latest changes while a partition leader is
+// replaced.
 func openKafka(ctx context.Context, o KafkaOptions, logger *slog.Logger) (Store, error) {
 	s, err := kafkastore.New(o, kafkastore.Deciding)
 	if err != nil {

@@ -33,8 +33,9 @@ func (l Location) String() string {
 }
 
 // Open opens a store for a job that writes to it. It creates a missing directory. For S3, it checks
-// that the server accepts writes, and retries an unresponsive server until ctx ends. An *S3Error
-// that is Refused says what to change. A topic is created if it is missing, and checked.
+// that the server accepts writes, and retries an unresponsive server until ctx ends. If the server
+// refuses, the error is an *S3Error with Refused set, which says what to change in the configuration
+// or the permissions. A topic is created if it is missing, and checked.
 func Open(ctx context.Context, l Location, logger *slog.Logger) (Store, error) {
 	if l.Kafka != nil {
 		return openKafka(ctx, *l.Kafka, logger)
@@ -53,8 +54,9 @@ func Open(ctx context.Context, l Location, logger *slog.Logger) (Store, error) {
 // an error at once, and a missing bucket or topic at the first read.
 func OpenToRead(l Location) (Store, error) { return openExisting(l, kafkastore.Inspecting) }
 
-// OpenToChange opens an existing store for a caller that writes or removes files because of what it
-// reads. Like OpenToRead, it creates nothing.
+// OpenToChange opens an existing store for a caller that decides from its reads which files to write
+// or remove. Like OpenToRead, it creates nothing. The two differ only for a store in a Kafka topic,
+// where OpenToChange ensures that no read misses the latest changes; see kafkastore.Deciding.
 func OpenToChange(l Location) (Store, error) { return openExisting(l, kafkastore.Deciding) }
 
 func openExisting(l Location, mode kafkastore.Mode) (Store, error) {

@@ -12,7 +12,8 @@ import (
 )
 
 // A revision marker, <job>/revisions/v1-<attempt>-<revision>, says that a revision has taken
-// checkpoints from that attempt on. It outlives the Raft log. Only its name is read.
+// checkpoints from that attempt on. The Raft log also has the job's revision, but a new cluster
+// starts with an empty log, and learns the revision from the marker. Only the marker's name is read.
 var revisionMarker = regexp.MustCompile(`/revisions/v1-[0-9]{18}-([0-9a-f]+)$`)
 
 // revisionMarkers returns the names of the job's markers, oldest first.

@@ -20,7 +20,8 @@ import (
 type Rollback struct {
 	Created time.Time `json:"created"`
 	Expires time.Time `json:"expires"`
-	// For is the release whose coordinator restores the savepoint.
+	// For is the pipeline and the binary to roll back to. Only a coordinator that runs them
+	// restores the savepoint.
 	For Release `json:"for"`
 	// Savepoint is the name of the savepoint, and Digest is its Saved.Digest.
 	Savepoint string `json:"savepoint"`
@@ -28,7 +29,8 @@ type Rollback struct {
 	// Origin is the savepoint from which the job had been restored when the request was made, or
 	// nil.
 	Origin *Origin `json:"origin,omitempty"`
-	// Keep is nil unless some queries keep their state and rows. It needs SelectiveRecordVersion.
+	// Keep is nil unless some queries keep their state and rows. A request with Keep is stored in
+	// the newer format SelectiveRecordVersion.
 	Keep *KeptQueries `json:"keep,omitempty"`
 }
 
@@ -56,7 +58,9 @@ func (r *Rollback) Spent(last *Manifest) bool {
 	if was == nil || is == nil {
 		return was != is
 	}
-	return was.Digest != is.Digest || was.Replayed != is.Replayed // the name follows --from-savepoint
+	// Replayed tells two restores of the same savepoint apart. Name is not compared: it only repeats
+	// the value of --from-savepoint, and does not identify a restore.
+	return was.Digest != is.Digest || was.Replayed != is.Replayed
 }
 
 // Pending reports whether the request can still take effect.
@@ -90,8 +94,9 @@ func (c *Catalog) RemoveRollback(ctx context.Context) error {
 }
 
 // Replay records how far a job had read when it was rolled back. It is stored before the restore, as
-// <job>/rollbacks/replay-<checkpoint>.json, and is never collected. It counts only if a committed
-// manifest names its checkpoint in Origin.Replayed. A rebuild stores one too, for weir dlq redrive.
+// <job>/rollbacks/replay-<checkpoint>.json, and is never collected. The restore may still fail, so
+// the file proves a rollback only if a committed manifest names its checkpoint in Origin.Replayed.
+// A rebuild stores one too, so that weir dlq redrive knows how far the input was read again.
 type Replay struct {
 	// Checkpoint is the last one that was committed before the rollback.
 	Checkpoint record.CheckpointID `json:"checkpoint"`
@@ -111,11 +116,14 @@ func (c *Catalog) replayFile(n record.CheckpointID) string {
 
 // RecordReplay stores the positions of last, the checkpoint that a rollback is about to leave.
 func (c *Catalog) RecordReplay(ctx context.Context, last *Manifest) error {
-	// Earlier releases must be able to read the record, and they do not know Clock.Ahead.
+	// Earlier releases of Weir must be able to read the record. They do not know the field
+	// Clock.Ahead of a position, so it is left out.
 	positions, _ := cutAhead(last.Positions)
 	err := c.writeDocument(ctx, c.replayFile(last.Checkpoint), &Replay{last.Checkpoint, positions})
 	if errors.Is(err, ErrExists) {
-		return nil // without transactions, two attempts can store a checkpoint with the same number
+		// Without transactions, two attempts can store different checkpoints with the same number.
+		// The record of the other one is then kept, and the conflict must not fail the rollback.
+		return nil
 	}
 	return err
 }

@@ -6,6 +6,9 @@ import (
 	"time"
 )
 
+// A scheduled savepoint is one that the job takes by itself, at the interval savepoints.every. The
+// setting savepoints.store can put these savepoints into a second store, which has no checkpoints.
+
 // scheduledLayout is the form of the names of scheduled savepoints. They sort by time.
 const scheduledLayout = "scheduled-20060102T150405Z"
 
@@ -43,8 +46,8 @@ func (c *Catalog) FindScheduledIn(l Location) error {
 func (c *Catalog) secondCatalog() *Catalog { return &Catalog{store: c.second, job: c.job} }
 
 // SweepScheduled removes the files of scheduled savepoints that a dead process left partly written
-// or partly deleted. It also removes expired pins and abandoned uploads, because a store without
-// checkpoints has no other garbage collection.
+// or partly deleted. It also removes expired pins and abandoned uploads, because the collection of
+// checkpoints, which otherwise does that, never runs in a second store.
 func (c *Catalog) SweepScheduled(ctx context.Context, now time.Time) error {
 	if _, err := c.sweepSavepoints(ctx, now, IsScheduled); err != nil {
 		return err
@@ -54,7 +57,7 @@ func (c *Catalog) SweepScheduled(ctx context.Context, now time.Time) error {
 		return err
 	}
 	err = (&collection{catalog: c, pins: c.pinsAmong(names, now)}).removePins(ctx)
-	if c.sweeps(now) {
+	if c.sweeps(now) { // true only at long intervals, because listing may cost money
 		err = errors.Join(err, c.store.Sweep(ctx, c.savepointsFolder(), now.Add(-abandoned)))
 	}
 	return err

@@ -9,15 +9,17 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Seek records that a job has applied a value of --seek. It is committed together with the new
-// positions, and all later checkpoints keep it. That is why a request applies only once.
+// Seek records that a job has applied a value of --seek, which skips one record or moves a source to
+// other offsets. The Seek is committed together with the new positions, and all later checkpoints
+// keep it. That is why a request applies only once, even if the flag stays.
 type Seek struct {
 	// Request is the value in its canonical form.
 	Request string    `json:"request"`
 	Applied time.Time `json:"applied"`
 	// Record is the position of a skipped record. It is zero if the request has moved the source.
 	Record record.Position `json:"record,omitzero"`
-	// IfFailing is true if the job had read that record already. A replay then drops it only where it fails.
+	// IfFailing is true if the job had already read past that record. The record is then
+	// dropped only at a step that fails on it, and is processed as usual everywhere else.
 	IfFailing bool `json:"if_failing,omitempty"`
 	// Skipped and Repeated count the offsets by which partitions have moved forward and back.
 	Skipped  int64 `json:"skipped,omitempty"`
@@ -30,8 +32,9 @@ type Seek struct {
 // Moves reports whether the request has set the positions of its source.
 func (s Seek) Moves() bool { return s.Record == record.Position{} }
 
-// SeeksIn returns the seeks in Manifest.Plan or Savepoint.Plan. They are stored there, because an
-// earlier release must decode the last manifest for a rollback, but not its plan.
+// SeeksIn returns the seeks in Manifest.Plan or Savepoint.Plan. They are stored in the plan so that
+// the job can be rolled back to an earlier release of Weir. That release must decode the last
+// manifest, and would refuse a new member there, but it need not decode that manifest's plan.
 func SeeksIn(plan []byte) ([]Seek, error) {
 	var stored struct {
 		Seeks []Seek `json:"seeks"`

@@ -7,15 +7,16 @@ import (
 )
 
 // A checkpoint can commit the offset of a record whose results do not exist yet, because the record
-// is in flight or waits for a TTL. A reader who asks whether an output reflects some input
-// therefore cannot use the offsets of the last checkpoint. This file records the offsets that do
-// tell that.
+// is in flight or is buffered by an operator with a TTL, which sorts a backlog by time. So the
+// offsets of the last checkpoint do not tell which input the outputs reflect. For that purpose,
+// each manifest also records the last settled checkpoint and its offsets.
 
-// Settled names the newest checkpoint whose results reflect all input before its positions, except for
-// those that wait for the watermark. The zero value means that none is known.
+// Settled names the newest checkpoint whose results reflect all input before its positions, except
+// for records that wait for the watermark. The zero value means that none is known.
 type Settled struct {
 	Checkpoint record.CheckpointID `json:"checkpoint"`
-	// Positions are those of that checkpoint. Its own manifest leaves them out.
+	// Positions are the input offsets of that checkpoint. They are omitted in the manifest of that
+	// very checkpoint, where they would repeat Manifest.Positions.
 	Positions []record.Position `json:"positions,omitempty"`
 }
 
@@ -33,8 +34,8 @@ func (m *Manifest) LastSettled() Settled {
 
 // SettledTopics names upsert topics that are further along than the job as a whole, with the
 // checkpoint that counts as settled for them. For example, records may wait in one query while
-// another query has written all its results. The unfinished work cannot reach these topics, or
-// comes from later input.
+// another query has written all its results. Any unfinished work either does not lead to these
+// topics, or comes from input after the positions of that checkpoint.
 type SettledTopics struct {
 	Topics []string `json:"topics"`
 	Settled
@@ -50,7 +51,8 @@ func (m *Manifest) LastSettledFor(topic string) Settled {
 	return s
 }
 
-// SettledFor returns the entry that applies to a topic. w may be nil.
+// SettledFor returns the settled checkpoint of a topic: its own if it has one, and otherwise that
+// of the job. Unlike Manifest.LastSettledFor, it does not fill in omitted positions. w may be nil.
 func (w *Written) SettledFor(topic string) Settled {
 	if w == nil {
 		return Settled{}
@@ -63,7 +65,8 @@ func (w *Written) SettledFor(topic string) Settled {
 	return w.Settled
 }
 
-// storedSettledTopics leaves out the positions that m has anyway.
+// storedSettledTopics returns the SettledTopics of m in their stored form, which omits the
+// positions of a group that is settled at m itself.
 func (m *Manifest) storedSettledTopics() []SettledTopics {
 	groups := slices.Clone(m.Written.SettledTopics)
 	for i := range groups {

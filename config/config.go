@@ -70,16 +70,18 @@ type Config struct {
 	// They are set only for a valid configuration.
 	Warnings []Fault
 
-	// Network is nil except in Weir's own tests.
+	// Network replaces the system's TCP network. It is nil except in Weir's own tests.
 	Network tcp.Network
 
 	// clusters has the entries of kafka_clusters; see KafkaClusters.
 	clusters map[string]*Config
 	// origins tells, by path, where the value of each key comes from.
 	origins map[string]Origin
-	// keyed saves the result of keyedOperators in the copies that Within makes.
+	// keyed caches the number of steps with state, which keyedOperators counts. It is nil except in
+	// the copy of a Config that the method Within returns.
 	keyed *int
-	// doc is the parsed file. It gives errors that are found after loading their positions.
+	// doc is the parsed file. It is kept so that errors found after loading can name line and
+	// column.
 	doc *document
 	// catalog holds the schemas of sources and sinks. It is nil until LoadSchemas.
 	catalog *serde.Catalog
@@ -137,7 +139,9 @@ type Log struct {
 	Format string `key:"format" default:"text" enum:"text|json" flag:"log-format" doc:"Format of the log lines."`
 }
 
-// Subtasks is Parallelism, or else the number of cores. Within and UsefulSubtasks may lower that default.
+// Subtasks returns the number of subtasks per instance: Parallelism, or the number of cores if that
+// is 0. Weir's commands may lower that default to fit the memory limit (Config.Within) and the
+// partition counts (UsefulSubtasks).
 func (c *Config) Subtasks() int {
 	if c.Parallelism == 0 {
 		return runtime.GOMAXPROCS(0)

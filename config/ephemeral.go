@@ -38,8 +38,9 @@ func (c *Config) validateEphemeral(check checker) {
 	c.validateSharedStore(check)
 }
 
-// validateSharedStore refuses the stores that are known to end with an instance. Whether a
-// directory is really shared shows when the second instance joins.
+// validateSharedStore refuses a checkpoint store that is certain to be lost with an ephemeral
+// instance: the default directory, or one inside state.dir. It cannot tell whether any other
+// directory is shared by all instances. That is found out when the second instance joins.
 func (c *Config) validateSharedStore(check checker) {
 	const shared = "expected s3://BUCKET/PREFIX, kafka://TOPIC, or file:///PATH on a volume that all instances share"
 	if c.Origin("checkpoint.store").Layer == "default" {

@@ -14,11 +14,12 @@ func (c *Checkpoint) Topic() (topic string, ok bool) {
 	return topic, true
 }
 
-// validateStore checks checkpoint.store. Only this key may name a topic.
+// validateStore checks checkpoint.store. Unlike savepoints.store, it may name a Kafka topic.
 func (c *Config) validateStore(check checker) {
 	const key = "checkpoint.store"
 	topic, inKafka := c.Checkpoint.Topic()
 	if !inKafka {
+		// validateLocation reports whether the store is a bucket, which needs valid S3 settings.
 		if c.Checkpoint.validateLocation(check, key) {
 			c.Checkpoint.S3.validate(check)
 		}
@@ -32,6 +33,7 @@ func (c *Config) validateStore(check checker) {
 	}
 	check(topic != c.LedgerTopic(), key, "%s is the job's ledger (commit-log) topic, expected another topic", topic)
 	if c.Graph != nil {
+		// Inputs and Outputs match the pipeline's topic patterns against the existing topics.
 		existing := []string{topic}
 		used := slices.Concat(c.Graph.Inputs(existing), c.Graph.Outputs(existing))
 		check(!slices.Contains(used, topic), key, "the pipeline reads or writes topic %s, by its name or by a pattern; "+

@@ -35,12 +35,13 @@ type Key struct {
 	Secret bool
 	// Flag is the name of the command line flag, "" where there is none.
 	Flag string
-	// Meaning is for the reference.
+	// Meaning is the description of the setting in docs/reference/configuration.md.
 	Meaning string
 
 	// index locates the field in Config, for reflect.Value.FieldByIndex.
 	index []int
-	// cluster is the entry of kafka_clusters whose Config has that field, or "".
+	// cluster is the name of an entry of kafka_clusters if the key belongs to one, or "". Each
+	// entry has a Config of its own, and index then refers to that Config.
 	cluster string
 }
 

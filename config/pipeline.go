@@ -101,7 +101,8 @@ func operatorProperties(verbs *topology.Registry) []property {
 	}
 	for _, v := range verbs.Verbs() {
 		for _, p := range v.Properties() {
-			p.Required = false // only beside its verb, which topology checks
+			// The key is required only in an operator with this verb, which package topology checks.
+			p.Required = false
 			if !slices.ContainsFunc(list, func(known property) bool { return known.Name == p.Name }) {
 				list = append(list, p)
 			}
@@ -143,7 +144,8 @@ func sections(verbs *topology.Registry) map[string][]property {
 	}
 }
 
-// sections returns the sections for the verbs of d. The result is read-only.
+// sections returns the sections for the verbs of d, which are the built-in ones if d.verbs is nil.
+// The result is read-only.
 func (d *document) sections() map[string][]property {
 	if d.verbs == nil {
 		return builtInSections()
@@ -214,6 +216,8 @@ func (d *document) property(p property, n *yaml.Node, path string) verb.Arg {
 	case p.Form == verb.Map, p.Form == verb.StringOrMap && n.Kind == yaml.MappingNode:
 		a.Items = d.named(n, path, p.Paths)
 	default:
+		// A record key of several fields may be written as a YAML list by mistake. listKey reports
+		// that and returns the expression that is meant, and returns "" for any other value.
 		a.Text = d.listKey(n, path)
 		if a.Text == "" {
 			a.Text, _ = d.text(n, path)
@@ -222,8 +226,8 @@ func (d *document) property(p property, n *yaml.Node, path string) verb.Arg {
 	return a
 }
 
-// named reads a mapping whose keys are field names or, with paths, the paths of fields to assign.
-// The result is not nil.
+// named reads a mapping whose keys are field names. If paths is true, they are the paths of fields
+// to assign, such as buyer.id. The result is not nil.
 func (d *document) named(n *yaml.Node, path string, paths bool) []verb.Arg {
 	list := []verb.Arg{}
 	for _, e := range d.section(n, path) {
@@ -396,7 +400,7 @@ func (d *document) expressionAdvice(path string) string {
 }
 
 // locate adds a position to an error: that of its key, or of the enclosing section if the key is
-// missing.
+// missing. For a key that was generated from a SQL script, it is the position in the script.
 func (d *document) locate(f topology.Fault) Fault {
 	fault := Fault{Place: d.name, Line: 1, Key: f.Path, Message: f.Message}
 	if moved := d.inScript(fault); moved != fault {

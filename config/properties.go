@@ -26,7 +26,7 @@ type kafkaProperty struct {
 
 // kafkaProperties are the settings of consumers and producers that Weir knows
 // (org.apache.kafka.clients.CommonClientConfigs, ConsumerConfig, ProducerConfig, of release 4.3).
-// Each that is taken is another name of a key.
+// Each accepted property is an alias of a Weir key, and each refused one has a reason.
 func kafkaProperties() []kafkaProperty {
 	return []kafkaProperty{
 		{name: "bootstrap.servers", keys: []string{"kafka.brokers"}},
@@ -121,7 +121,8 @@ func (l *layers) properties(n *yaml.Node) {
 
 // property converts the value of the entry e, and adds it to the file's layer under each of p.keys.
 // It reports an error if Weir refuses the property, or if the file also has the Weir key. A value
-// that whyIgnored names a reason for only gets a warning.
+// that can have no effect, such as a number outside the bounds of the Weir key, is ignored with a
+// warning; see whyIgnored.
 func (l *layers) property(p kafkaProperty, e entry) {
 	at := join(propertiesPath, e.name)
 	if p.reason != "" {
@@ -157,7 +158,7 @@ func (l *layers) property(p kafkaProperty, e entry) {
 	}
 }
 
-// asList is the entries of a key that holds a list, and the text itself of any other.
+// asList returns text split into its entries if key holds a list, and text unchanged otherwise.
 func (l *layers) asList(key, text string) any {
 	if slices.ContainsFunc(l.keys, func(k Key) bool { return k.Path == key && k.Type == List }) {
 		return split(text)

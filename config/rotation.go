@@ -18,7 +18,8 @@ import (
 // This file makes such settings follow their files, and lists all secret files and certificates, so
 // that a failed rotation or an expiry can be reported.
 
-// secretCheck returns the rule that the value of a secret key must meet after a rotation too, or nil.
+// secretCheck returns the function that validates the new value of a secret key after its file has
+// been replaced (a rotation). It returns nil if any value is valid.
 func secretCheck(key string) func(string) error {
 	switch key {
 	case "http.token", "http.read_token":
@@ -41,8 +42,9 @@ func checkBearerToken(token string) error {
 	return nil
 }
 
-// follow sets the *secret.Text beside the field of k, which reads the file at path again when it
-// changes. It does so only for a regular file, because a pipe can be read only once.
+// follow makes the secret key k follow the file at path: it stores a *secret.Text, which reads the
+// file again when it changes, in the field that fileField returns. It does so only for a regular
+// file, because a pipe can be read only once.
 func (k *Key) follow(c *Config, path string) {
 	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() {
 		k.fileField(c).Set(reflect.ValueOf(secret.NewText(k.FileTwin(), path, k.field(c).String(),
@@ -50,7 +52,8 @@ func (k *Key) follow(c *Config, path string) {
 	}
 }
 
-// fileField returns the *secret.Text beside the field of a secret key.
+// fileField returns the *secret.Text field of a secret key. It has the name of the key's field with
+// the suffix File, such as Tracing.HeadersFile for Tracing.Headers.
 func (k *Key) fileField(c *Config) reflect.Value {
 	last := len(k.index) - 1
 	section := k.owner(c).FieldByIndex(k.index[:last])

@@ -64,12 +64,14 @@ func (d *document) start(path string, a verb.Arg) topology.Start {
 	return start
 }
 
-// validateStartGroups refuses a source that starts at the offsets of the job's own consumer group.
-// A start group holds the offsets of another application. Weir does not publish its offsets to such
-// a group, so the job's lag could not be monitored.
+// validateStartGroups refuses a source whose start.group is also the group in which the job
+// publishes its offsets. A start group holds the offsets of another application, and Weir does not
+// overwrite those. The job would thus publish no offsets, and its lag could not be monitored.
 func (c *Config) validateStartGroups(check checker) {
 	for _, s := range c.Spec.Sources {
-		remote := subscription.IsRemote(s.Topic + s.TopicPattern) // the group is in that cluster
+		// The start group of a source in another Kafka cluster is in that cluster too, so it may
+		// have the same name as the job's group.
+		remote := subscription.IsRemote(s.Topic + s.TopicPattern)
 		check(remote || s.Start.Group == "" || s.Start.Group != c.ConsumerGroup(), "sources."+s.Name+".start.group",
 			"%s is also the group in which this job publishes its offsets; set kafka.group to a new name, "+
 				"such as %[1]s-weir", s.Start.Group)

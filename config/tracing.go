@@ -14,7 +14,8 @@ type Tracing struct {
 	Sample   float64 `key:"sample" default:"0.01" doc:"Fraction of the calls that are traced. If a call's records have a traceparent header, its sampled flag decides instead. Every checkpoint is traced."`
 	Headers  string  `key:"headers" secret:"true" doc:"Headers for the collector as NAME=VALUE, separated by commas or line breaks. Values are percent-decoded."`
 
-	// HeadersFile follows headers_file, and is nil without it.
+	// HeadersFile has the content of the file that the key headers_file names, and reads it again
+	// after a change. It is nil if that key is not set.
 	HeadersFile *secret.Text
 }
 
@@ -39,8 +40,8 @@ func (c *Config) tracingWarnings() (warnings []Fault) {
 }
 
 // readTracing builds the options from the section tracing and the OTEL_ variables. It returns nil
-// if tracing is off. An endpoint turns tracing on, unless tracing.enable is explicitly false. The
-// options are returned beside an error too, and their URL may be empty.
+// if tracing is off. An endpoint turns tracing on, unless tracing.enable is explicitly false. While
+// tracing is on, the options are not nil even if there is an error, and their URL may be empty.
 func (c *Config) readTracing(instance, version string) (*tracing.Options, error) {
 	t := c.Tracing
 	if on := t.Enable || t.Endpoint != "" && c.origins["tracing.enable"].Layer == "default"; !on {
@@ -61,7 +62,8 @@ func (c *Config) readTracing(instance, version string) (*tracing.Options, error)
 }
 
 // validateTracing checks the endpoint and the headers even if tracing is off, and then the OTEL_
-// variables. It stops at the first error, which TracingOptions would report again.
+// variables. It returns after an error in the endpoint or the headers, because the final call of
+// TracingOptions would report the same error a second time.
 func (c *Config) validateTracing(check checker) {
 	t := &c.Tracing
 	if _, err := tracing.TracesURL(t.Endpoint); t.Endpoint != "" && err != nil {

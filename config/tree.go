@@ -45,8 +45,8 @@ type flattener struct {
 	cursor     struct{ line, column, offset int }
 }
 
-// flatten returns the flattened copy of the file's top-level mapping, or nil if the file has a tag
-// or an invalid merge or exceeds a limit.
+// flatten returns the flattened copy of the file's top-level mapping, or nil if the file has a YAML
+// tag that checkTag refuses, has an invalid merge, or exceeds a limit.
 func (d *document) flatten(root *yaml.Node) *yaml.Node {
 	f := flattener{doc: d, checked: map[*yaml.Node]bool{}, text: strings.Join(d.raw, "\n")}
 	offset := 0
@@ -109,8 +109,8 @@ func (f *flattener) copy(n *yaml.Node, path string, depth int) *yaml.Node {
 	return flat
 }
 
-// shortPath appends a name to a path, for messages. It cuts long names, which aliases could
-// multiply.
+// shortPath appends a name to a path, for messages. It cuts a long path, because aliases can repeat
+// a long name many times, and the paths would then take much memory.
 func shortPath(path, name string) string {
 	const longest = 256
 	path = join(path, name)
@@ -173,8 +173,9 @@ func (f *flattener) mergeSources(key, value *yaml.Node, path string, depth int) 
 // bareTag matches the non-specific tag "!" at the start of a node, after an optional anchor.
 var bareTag = regexp.MustCompile(`^(&[\w-]+\s+(#.*\n\s*)*)?!`)
 
-// checkTag refuses tags, because `filter: ! deleted` would otherwise mean `filter: deleted`.
-// The parser drops a bare "!" without a trace, so checkTag looks for it in the source text.
+// checkTag refuses YAML tags other than standardTags. YAML reads a leading "!" as a tag and not as
+// a negation, so `filter: ! deleted` would otherwise mean `filter: deleted`. The parser drops a
+// bare "!" without a trace, so checkTag looks for it in the source text.
 func (f *flattener) checkTag(n *yaml.Node, path string) {
 	if f.checked[n] {
 		return

@@ -28,7 +28,8 @@ var resourceName = regexp.MustCompile(`^[A-Za-z0-9._-]+$`)
 // -weir-ledger.
 func isResourceName(text string) bool { return len(text) <= 200 && resourceName.MatchString(text) }
 
-// validate checks the constraints that parsing a single value does not cover.
+// validate checks the constraints that parsing a single value does not cover. A key that already
+// has an error (l.faulty) gets no second one.
 func (c *Config) validate(l *layers) {
 	check := func(ok bool, path, message string, args ...any) {
 		if !ok && !l.faulty[path] {
@@ -51,6 +52,8 @@ func (c *Config) validate(l *layers) {
 	check(c.Restart.Max >= c.Restart.Min, "restart.max_pause", "%s is less than restart.min_pause, expected at least %s",
 		duration.Format(c.Restart.Max), duration.Format(c.Restart.Min))
 	c.validatePlaces(check)
+	// The defaults of the parallelism and the buffers depend on the memory limit, so check the cache
+	// and the memory with the values that the job would get.
 	fitted := c.Within(c.Memory.Limit)
 	fitted.validateCache(check)
 	fitted.validateMemory(check)
@@ -62,8 +65,10 @@ func (c *Config) validate(l *layers) {
 	c.validateCluster(l, check)
 }
 
-// validateOutage checks that transactions commit in time while a service does not answer. Each
-// checkpoint then takes the alignment timeout.
+// validateOutage checks that transactions commit in time while a service that an operator calls
+// (HasAsync) does not answer. Each barrier then waits for the whole alignment timeout before it
+// overtakes the stuck records, so that timeout takes the place of the checkpoint interval. With
+// unaligned checkpoints, barriers do not wait, and there is nothing to check.
 func (c *Config) validateOutage(check checker) {
 	if c.Graph == nil || !c.Graph.HasAsync() || c.Checkpoint.Alignment == Unaligned {
 		return
@@ -78,8 +83,8 @@ func (c *Config) validateOutage(check checker) {
 
 // leastTimeout returns the shortest transaction timeout that covers a commit and a recovery. A
 // transaction is opened as soon as its ID is free, so with n IDs it is n intervals old at its
-// commit. An attempt ends at four fifths of the timeout, hence the factor 5/4. The fixed seconds
-// are a margin on top of the intervals.
+// commit. If a transaction is still open at four fifths of the timeout, the job aborts it and
+// restarts, hence the factor 5/4. The fixed seconds are a margin on top of the intervals.
 func (c *Checkpoint) leastTimeout() time.Duration {
 	turns := time.Duration(c.TransactionalID)*c.Interval + 5*time.Second
 	return max(2*c.Interval+8*time.Second, turns*5/4).Round(time.Second)
@@ -181,7 +186,8 @@ func (c *Config) LedgerTopic() string {
 // UsualLedger is the ledger of a job whose configuration names none.
 func UsualLedger(job string) string { return job + "-weir-ledger" }
 
-// ConsumerGroup is where ordinary tools see the job's offsets.
+// ConsumerGroup returns the name of the Kafka consumer group in which the job publishes its
+// offsets, so that ordinary Kafka tools can show them.
 func (c *Config) ConsumerGroup() string {
 	if c.Kafka.Group != "" {
 		return c.Kafka.Group

@@ -16,8 +16,9 @@ func (d *document) warnings(c *Config) []Fault {
 	return slices.Concat(d.environmentWarnings(), c.tracingWarnings(), d.lint(c, nil))
 }
 
-// IsAdvice reports whether one of c.Warnings only describes a default or an option without effect. A job
-// logs such a warning, and stays healthy.
+// IsAdvice reports whether one of c.Warnings only describes a default or an option without effect.
+// A correct pipeline can have such a warning, so a job only logs it. Any other warning is also
+// shown in the job's status.
 func (c *Config) IsAdvice(warning Fault) bool {
 	return c.doc != nil && c.doc.script != nil && slices.Contains(c.doc.script.advice, warning)
 }
@@ -36,8 +37,9 @@ func (d *document) lint(c *Config, members map[string][]string) []Fault {
 	return inFileOrder(warnings)
 }
 
-// quoted reports whether the value at path is a quoted constant. A value with a variable is not,
-// because YAML often needs the quotes around ${NAME}.
+// quoted reports whether the value at path is written in YAML quotes. The linter takes them as a
+// sign that the user meant a string, as in "007", which an expression reads as a number. quoted is
+// false for a value with a variable, because YAML often needs the quotes around ${NAME} anyway.
 func (d *document) quoted(path string) bool {
 	n := d.nodes[path]
 	return n != nil && n.Style&(yaml.SingleQuotedStyle|yaml.DoubleQuotedStyle) != 0 && !envref.Pattern.MatchString(n.Value)

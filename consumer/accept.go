@@ -13,12 +13,14 @@ import (
 
 // This file detects stored positions that no longer fit their topics, and handles --accept-loss.
 //
-// An administrator may accept data loss in a source. Its invalid positions are then discarded as
-// far as needed to continue, and each is logged. No other record is skipped or read again.
+// With that flag, an administrator accepts data loss in a source. Each position of the source that
+// cannot be resumed is then logged and replaced. Its valid positions stay, so no other record is
+// skipped or read again.
 
 // restored returns the positions of a source's partitions in the checkpoint, and where partitions
-// without one start. start has the form of Source.Start. A stored position that does not fit the
-// topic is an error, unless the source accepts the loss.
+// without one start. start has the form of Source.Start. A stored position that is from another
+// Kafka cluster (site.owns) or does not fit the topic (unusable) is an error, unless the source
+// accepts the loss.
 func (c *Consumer) restored(s Source, id record.TopicID, partitions int) (
 	found map[int32]record.Position, start int64, err error,
 ) {
@@ -40,8 +42,10 @@ func (c *Consumer) restored(s Source, id record.TopicID, partitions int) (
 			c.opts.Logger.Warn("discarding a stored offset because of --accept-loss", "source", s.Name,
 				"topic", p.Topic, "partition", p.Partition,
 				"offset", p.Offset, "because", fault)
+			// A topic of the same name has replaced the old one, and all its records are unread. A
+			// topic of another name is a new input, which begins at the source's configured start.
 			if p.Topic == s.Topic {
-				start = StartEarliest // no record of the recreated topic has been read
+				start = StartEarliest
 			}
 		}
 	}
@@ -62,8 +66,9 @@ func unusable(p record.Position, s Source, id record.TopicID, partitions int) er
 }
 
 // Renamed returns a *RenamedError if a source reads another topic than in the checkpoint, and a
-// *RenamedSourceError if a topic's source has a new name. Either is probably a mistake, and could
-// make the job read the whole topic. A source that accepts a loss is exempt.
+// *RenamedSourceError if a topic's source has a new name. Either is probably a mistake: the stored
+// offsets would not apply, so the job might read the topic from its beginning. A source that accepts
+// a loss is exempt.
 func Renamed(sources []Source, positions []record.Position) error {
 	before := map[string]string{}
 	for _, p := range positions {
@@ -107,8 +112,9 @@ func (c *Consumer) leaveBehind() {
 	}
 }
 
-// skip moves a partition past a gap and notifies its subtask, if the loss is accepted. Otherwise it
-// returns the gap as an error; see partition.lost.
+// skip handles a gap, which means that the offsets to read next are no longer in the log. If the loss
+// is accepted, it moves the partition past the gap and notifies its subtask. Otherwise it returns
+// the gap as an error; see partition.lost.
 func (c *Consumer) skip(p *partition, gap *GapError) error {
 	if !c.opts.Sources[p.at.Source].AcceptLoss {
 		return p.lost(gap)
@@ -128,7 +134,8 @@ func (c *Consumer) skip(p *partition, gap *GapError) error {
 const MissingAfter = time.Minute
 
 // findMissing checks the topic of each source, and fails if one has been missing for MissingAfter.
-// The metadata error alone is not enough, because it may concern a topic that no source reads.
+// It is called when a metadata request has failed with UNKNOWN_TOPIC_OR_PARTITION. That error alone
+// proves nothing, because it may concern a topic that no source reads.
 func (c *Consumer) findMissing(ctx context.Context, at *site) error {
 	for _, i := range at.sources {
 		s := c.opts.Sources[i]
@@ -142,8 +149,8 @@ func (c *Consumer) findMissing(ctx context.Context, at *site) error {
 			since = time.Now()
 			at.missingSince[s.Topic] = since
 		}
-		// If a pattern selected the topic, a plain error lets the next attempt go on without the
-		// topic.
+		// A MissingError stops the job for an administrator. If a pattern selected the topic, an
+		// ordinary error suffices: it causes another attempt, which goes on without the topic.
 		if gone := time.Since(since) > c.opts.MissingAfter; gone && s.Discovered {
 			return fmt.Errorf("source %s: topic %s has been gone since %s", s.Name, s.Topic, since.Format(time.TimeOnly))
 		} else if gone {

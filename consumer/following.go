@@ -6,8 +6,10 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Following yields the records that were fetched with the last batch, and that Poll returns next. Each
-// is valid until the next one is yielded. It belongs to the goroutine of the lane's subtask.
+// Following yields the records that were fetched with the last batch, and that Poll returns next.
+// It does not consume them, so a caller can look ahead, for example at their timestamps. A record is
+// valid until the next one is yielded. After a decoding error (l.damaged), it yields nothing. Only
+// the goroutine of the lane's subtask may call it.
 func (l *Lane) Following() iter.Seq[*record.Record] {
 	return func(yield func(*record.Record) bool) {
 		if l.reading != nil && !l.damaged {

@@ -31,12 +31,14 @@ type Options struct {
 	// source has positions for only some partitions, the others were added since, and are read from
 	// their earliest offset.
 	Positions []record.Position
-	// Skipped, unless it is nil, returns the offsets of the records to leave out in the partition of start.
+	// Skipped, unless it is nil, returns the offsets of the records to leave out in one partition.
+	// start names that partition, and the offset at which reading begins.
 	Skipped func(start record.Position) []int64
 	// Omits, unless it is nil, reports whether to leave a record out. The goroutine of its lane calls it,
 	// perhaps more than once.
 	Omits func(r *record.Record) bool
-	// Subtasks is the number of lanes, Owner the lane of each partition, or Elsewhere; Wake wakes the subtask of a lane.
+	// Subtasks is the number of lanes, one for each subtask. Owner returns the subtask that reads a
+	// partition, or Elsewhere. Wake wakes a subtask, so that it polls its lane.
 	Subtasks int
 	Owner    func(source, partition int32) int
 	Wake     func(subtask int)
@@ -52,12 +54,15 @@ type Options struct {
 	// larger.
 	FetchBytes int32
 	// MaxWait is how long a broker may wait for data before it answers a fetch. The default grows to
-	// 250ms while the barrier of ExpectBarrier is long overdue.
+	// 250ms while the job is idle, which shows in checkpoints that are skipped; see Consumer.maxWait.
 	MaxWait time.Duration
-	// PausedWait limits MaxWait while a partition is left out of the fetch; 5ms if it is 0.
+	// PausedWait limits MaxWait while a partition is left out of the fetch, because it is paused or its
+	// lane is full. When it can be fetched again, it would otherwise have to wait for the end of a
+	// long fetch of the other partitions. The default is 5ms.
 	PausedWait time.Duration
 	// Linger is the delay before the next fetch after a small, non-empty response. One request
-	// costs a broker as much as hundreds of records. PausedWait limits it while a partition lags.
+	// costs a broker as much as hundreds of records. While a partition may have records waiting at
+	// the broker, the delay is at most PausedWait.
 	Linger time.Duration
 	// Discovery is the interval of partition discovery.
 	Discovery time.Duration
@@ -76,13 +81,13 @@ const (
 	DefaultFetchBytes = 512 << 10
 	DefaultMaxWait    = 100 * time.Millisecond
 	DefaultDiscovery  = time.Minute
-	// pausedWait is the MaxWait while some partition is left out because it is paused or its lane
-	// is full: afterwards it must not wait for the others' data.
+	// pausedWait is the default of Options.PausedWait.
 	pausedWait = 5 * time.Millisecond
 	// littleBytes is the size from which a response is not small, so that Options.Linger does not
 	// delay the next fetch.
 	littleBytes = 64 << 10
-	// maxFetchBytes bounds one response over all partitions, and the growth for a record batch that does not fit.
+	// maxFetchBytes limits the size of one response over all partitions. It also limits the fetch size
+	// of one partition, which doubles whenever a record batch does not fit.
 	maxFetchBytes = 64 << 20
 	// maxBatchBytes limits the decompressed size of one record batch, as a guard against
 	// decompression bombs. Brokers accept batches of 1 MiB by default, and larger ones are rare.

@@ -15,8 +15,8 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// A quiet partition must not hold the watermark back for ever. But no records also arrive if a
-// broker is down, a follower lags, or a transaction is open. So the subtask needs proof that a
+// A quiet partition must not hold the watermark back for ever. But a partition also looks quiet if
+// a broker is down, a follower lags, or a transaction is open. So the subtask needs proof that a
 // partition has nothing more: a recent fetch that reached its end. This file keeps that proof.
 //
 // A partition is in sight while the consumer would notice new records in it. Only that time counts
@@ -32,8 +32,9 @@ const (
 
 // progress tells the subtask how far a partition is from its end.
 type progress struct {
-	// caughtUp is the last request that proved the end to be reached, or nil. The
-	// holder stores it after it has pushed the records, so readers load it before unpolled.
+	// caughtUp is the last request that proved the end to be reached, or nil. The holder stores it
+	// after it has pushed the records. A reader must load it first and unpolled second, or it could
+	// pair a new proof with an old count of 0, and miss those records.
 	caughtUp atomic.Pointer[proof]
 	// blocked is the send time of the last request if it ended at an open transaction, or nil. It is
 	// stored and loaded in the same order as caughtUp.
@@ -42,8 +43,8 @@ type progress struct {
 	// subtask, in nanoseconds.
 	sight sight.Meter
 	seen  atomic.Int64
-	// hidden is a high watermark that the holder could not reach because a transaction was open
-	// before it, or nil. It belongs to the holder.
+	// hidden is a high watermark that an earlier fetch found, and could not reach because it had to
+	// stop at an open transaction, or nil. See noteOpenTransaction. It belongs to the holder.
 	hidden *leaderEnd
 	// unpolled counts the fetches that are in the lane or set aside.
 	unpolled atomic.Int64
@@ -60,8 +61,9 @@ type progress struct {
 // proof is a request that found the end of a partition. It counts as recent until expires.
 type proof struct {
 	sent, expires time.Time
-	// overtaken is true if the end was reached only by a later fetch, which found another
-	// transaction open. The partition then has records beyond that end.
+	// overtaken is true if the end that this request found is no longer the end. An open
+	// transaction kept the request from reading that far, and by the time a later fetch did,
+	// another transaction had added records.
 	overtaken bool
 }
 
@@ -114,9 +116,9 @@ func (l *Lane) Blocked(at record.SourcePartition) time.Time {
 	return *sent
 }
 
-// Seen returns for how long the consumer could see a partition in total. That leaves out failed
-// and hanging fetches and transactions, and pauses. It belongs to the goroutine of the lane's
-// subtask.
+// Seen returns for how long the consumer could see a partition in total. That leaves out the time
+// of fetches that failed or hung, of transactions that were aborted or stayed open unusually long,
+// and of pauses; see package sight. It belongs to the goroutine of the lane's subtask.
 func (l *Lane) Seen(at record.SourcePartition) time.Duration {
 	p := l.partition(at)
 	if p == nil {
@@ -200,8 +202,9 @@ func (p *partition) noteEnd(got *wire.Fetched) {
 //
 // If the fetch has reached the high watermark, the partition is caught up. If it has stopped at an
 // open transaction, noteOpenTransaction decides. Otherwise records remain to be fetched, and the
-// partition is not caught up. It then counts as in sight, unless a transaction that is or was open
-// may turn out to be aborted.
+// partition is not caught up. It then counts as in sight, unless the unread records include a
+// transaction that is or was open. That one may turn out to be aborted, and its time must then not
+// count.
 func (p *partition) noteProgress(got *wire.Fetched, sent time.Time) {
 	p.progress.atFollower.Store(p.replica.following)
 	p.progress.blocked.Store(nil)
@@ -242,8 +245,10 @@ func (p *partition) noteProgress(got *wire.Fetched, sent time.Time) {
 }
 
 // noteOpenTransaction notes that all records before an open transaction are fetched. A producer may
-// always have one open. Reaching the end that an earlier request found is then the only proof, and
-// it holds for the time of that request.
+// always have one open, so that no fetch ever reaches the current high watermark, and the partition
+// would never count as caught up. So the holder remembers the high watermark of this request
+// (hidden). Once a later fetch has read that far, it publishes a proof with the send time of this
+// request.
 func (p *partition) noteOpenTransaction(end leaderEnd) {
 	p.progress.blocked.Store(&end.sent)
 	if last := p.progress.caughtUp.Load(); last != nil && !last.overtaken {
@@ -270,7 +275,8 @@ func (p *partition) noteCaughtUp(sent time.Time) {
 	}
 
 	now := time.Now()
-	// The next response is due after the deliberate delays, plus twice the time that this one took.
+	// The next response is due after the time that the consumer and the broker may delay a fetch on
+	// purpose (sight.Wait), plus twice the time that this one took.
 	nextResponse := 2*now.Sub(sent) + p.progress.sight.Wait
 	p.publish(&proof{sent: sent, expires: now.Add(nextResponse + staleSlack)})
 }

@@ -15,8 +15,9 @@ import (
 // partition then moves to the fetcher of that follower. A follower serves records up to its own
 // last stable offset and lists the aborted transactions, so read_committed works unchanged.
 //
-// Only the leader is trusted about gaps and truncation. Any error at a follower, a new leader epoch
-// and the end of the lease all send the partition back to the leader.
+// A partition stays at the follower for a limited time, the lease. Only the leader is trusted about
+// missing offsets and truncation. So any error at a follower and a new leader epoch send the
+// partition back to the leader, as the end of the lease does.
 
 const (
 	// followerLease is how long a partition stays at a follower before the leader chooses again.
@@ -44,8 +45,9 @@ func (r *readReplica) expired() bool { return r.following && time.Now().After(r.
 var errNotInSync = errors.New("the metadata does not list the broker as an in-sync replica")
 
 // route returns the address to fetch a partition from, given its current leader and leader epoch.
-// No fetcher holds the partition. It chooses the preferred follower only during the lease, and only
-// if the current leader has passed the truncation check (p.proved).
+// It must be called while no fetcher holds the partition. It chooses the preferred follower only
+// during the lease, and only if the current leader has confirmed that its log still has the records
+// that were read (p.proved). That is the truncation check of fetcher.prove.
 func (c *Consumer) route(p *partition, leader string, epoch int32) string {
 	r := &p.replica
 	r.following = false
@@ -57,7 +59,8 @@ func (c *Consumer) route(p *partition, leader string, epoch int32) string {
 		c.avoidFollower(p, errNotInSync)
 	}
 	r.leaseEnd = time.Time{}
-	if epoch < 0 { // without leader epochs, any reassignment may be to a new leader
+	// Without leader epochs, a change of the leader cannot be seen, so an earlier check stops counting.
+	if epoch < 0 {
 		p.proved = unproved
 	}
 	return leader

@@ -19,8 +19,8 @@ const FileFormat = 1
 const StampedFileFormat = 2
 
 // InternalFileFormat is the version whose records may have Weir's internal headers. The frames are
-// those of version 2. The number keeps a release that would write those headers to topics from
-// reading the file.
+// those of version 2. An older release would take those headers for ordinary ones, and write them
+// to topics. The new number makes it refuse the file instead.
 const InternalFileFormat = 3
 
 // WrittenFileFormat is the version that adds the Kafka timestamp which a record keeps beside its
@@ -46,7 +46,8 @@ func FormatOf(records []record.Record) int {
 }
 
 // AppendRecords appends records of the channel with the given number, as frames like those of a
-// link. It fails where a record is too large for one.
+// link. It leaves out record.Record.Dated, which checkpoints do not store. It fails if a record is
+// too large for a frame.
 func AppendRecords(to []byte, number uint32, records []record.Record) ([]byte, error) {
 	for len(records) > 0 {
 		n, headers, size := cut(records)

@@ -11,11 +11,12 @@ import (
 )
 
 // A frame is a header and a body. The header has, big-endian, the length of the body (4 bytes), the
-// CRC-32C of everything after itself (4), the kind (1) and the number of the channel (4). The two
+// CRC-32C of the rest of the frame (4), the kind (1) and the number of the channel (4). The two
 // sides agree on shared parameters, such as the protocol version, before the first frame.
 const (
 	frameHeader = 13
-	// maxSmall bounds the body of a barrier or a grant; a transactional id is the longest part of one.
+	// maxSmall bounds the body of every frame but a batch. The longest part of such a body is the
+	// transactional ID in a barrier.
 	maxSmall = 64 << 10
 )
 
@@ -26,7 +27,8 @@ const (
 	frameCredit
 	// frameAlive is a heartbeat. Its channel number is 0.
 	frameAlive
-	// frameWatermark is sent only in plans with watermarks, which binaries without it cannot build.
+	// frameWatermark is sent only if the plan has watermarks. An older binary that does not know
+	// this kind cannot build such a plan, so it never receives one.
 	frameWatermark
 )
 
@@ -35,7 +37,8 @@ var ErrProtocol = errors.New("exchange between instances")
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli) //nolint:gochecknoglobals // a table that crc32 wants
 
-// appendFrame appends a frame. The function body appends its body, which takes at most size bytes.
+// appendFrame appends a frame to the buffer. The callback body must append the frame's body, of at
+// most size bytes.
 func appendFrame(to []byte, kind byte, number uint32, size int, body func([]byte) []byte) []byte {
 	at := len(to)
 	to = slices.Grow(to, frameHeader+size)[:at+frameHeader]

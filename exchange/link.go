@@ -49,12 +49,12 @@ func (m *Mesh) Link(peer int, conn net.Conn) *Link {
 // be called before Run.
 func (l *Link) SendLeads() { l.leads = true }
 
-// SendInternalHeaders makes the link send the headers of record.InternalPrefix, which an older peer
-// would write to topics. It must be called before Run.
+// SendInternalHeaders makes the link send the headers that one step adds for a later one (see
+// record.InternalPrefix). An older peer would write them to topics. It must be called before Run.
 func (l *Link) SendInternalHeaders() { l.internal = true }
 
-// SendDated makes the link send record.Record.Dated, which an older peer would refuse. It must be called
-// before Run.
+// SendDated makes the link send the flag record.Record.Dated, which tells that a record's Kafka
+// timestamp can be trusted. An older peer would refuse the flag. It must be called before Run.
 func (l *Link) SendDated() { l.omit &^= isDated }
 
 // Stats returns the counts of the link.

@@ -6,7 +6,7 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Here is the peer of subtasks that run in this process.
+// Here is the value that MeshOptions.Peer returns for a subtask that runs in this process.
 const Here = -1
 
 // MeshOptions describe the subtasks of a job and their placement.
@@ -31,9 +31,9 @@ type MeshOptions struct {
 	// Silence is the heartbeat timeout of a link, or 0 for none. Each side sends heartbeats at a
 	// shorter interval.
 	Silence time.Duration
-	// Forward says that an edge leads from each subtask to itself only.
+	// Forward reports whether an edge connects each subtask only to itself.
 	Forward func(edge int) bool
-	// Wake wakes a subtask that is here.
+	// Wake wakes a subtask of this process.
 	Wake func(subtask int)
 }
 
@@ -123,8 +123,9 @@ func (m *Mesh) Bytes(edge int) (n int64) {
 // Take returns an empty batch to fill and send.
 func (m *Mesh) Take() *record.Batch { return m.TakeFor(0) }
 
-// TakeFor returns an empty batch with room for the given number of records. The batch counts its
-// own memory, which exceeds that of a small record.
+// TakeFor returns an empty batch with room for the given number of records. Its Bytes start at the
+// overhead of the batch itself. That is larger than a small record, so without it a channel would
+// underestimate the memory of many small batches.
 func (m *Mesh) TakeFor(records int) *record.Batch {
 	b := m.spare.sized(records)
 	b.Bytes = batchWeight

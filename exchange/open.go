@@ -2,15 +2,17 @@ package exchange
 
 import "github.com/weirstream/weir/record"
 
-// A sender may keep one batch of a channel open, and add records to it over several turns. That
-// spreads the cost of a message and a frame over more records. The open batch is the end of the
-// channel: Send flushes it first, and SendWatermark attaches the watermark to it. A barrier therefore
-// has all earlier records in the queue before it, where Overtake finds them.
+// A sender may keep one batch of a channel open, and add the results of several input batches to
+// it. That spreads the cost of a message and a frame over more records.
+//
+// The open batch is not in the channel's queue yet, but counts as its last message. Send therefore
+// flushes it before it queues anything else, and SendWatermark attaches the watermark to it. When a
+// barrier is sent, all earlier records are thus in the queue, where Overtake finds them.
 //
 // The methods in this file belong to the sender's goroutine.
 
 // Append adds a copy of r to the open batch, which it takes from m if there is none. The sender must
-// call Linger or Flush before it next calls Full.
+// call Linger or Flush before it next calls Full, because Full does not count the open batch.
 func (c *Channel) Append(m *Mesh, r *record.Record) {
 	if c.open.Batch == nil {
 		c.open.Batch = m.TakeFor(c.lastFlushed)

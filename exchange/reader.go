@@ -20,7 +20,8 @@ import (
 const (
 	// readSize is the size of the connection's read buffer, in bytes.
 	readSize = 64 << 10
-	// readPiece is the largest number of bytes that must arrive within one stalledAfter.
+	// readPiece is the size of the pieces in which a large frame is read. The timeout stalledAfter
+	// applies to each piece, so that a large frame on a slow connection does not count as stalled.
 	readPiece = 256 << 10
 )
 
@@ -97,9 +98,9 @@ func (r *linkReader) next() error {
 	return fmt.Errorf("%w: a frame of unknown kind %d", ErrProtocol, h.kind)
 }
 
-// body reads the body of a frame. A batch gets its own buffer from the pool, which only its records
-// retain. If batches shared a buffer, a small one could retain more memory than its channel accounts
-// for.
+// body reads the body of a frame. The records of a batch point into the body, so each batch gets
+// its own buffer from the pool. If batches shared a buffer, a small batch could keep more memory
+// alive than its channel accounts for.
 func (r *linkReader) body(h header) ([]byte, error) {
 	body := r.small[:min(h.size, len(r.small))]
 	if h.kind == frameBatch || h.size > len(body) {
@@ -169,8 +170,9 @@ func (r *linkReader) credit(to *half, body []byte) error {
 	return nil
 }
 
-// frames reads from a connection and enforces the heartbeat timeout, silence. No timeout applies
-// before the first frame, because the peer's restore may take longer than the local one.
+// frames reads from a connection and enforces the heartbeat timeout, which is in the field silence.
+// No timeout applies before the first frame, because the peer's restore may take longer than the
+// local one.
 type frames struct {
 	conn    net.Conn
 	silence time.Duration
@@ -228,7 +230,7 @@ func (f *frames) read(p []byte) error {
 	for len(p) > 0 {
 		piece := p[:min(len(p), readPiece)]
 		if f.buf.Buffered() < len(piece) {
-			_ = f.conn.SetReadDeadline(time.Now().Add(stalledAfter)) // as above
+			_ = f.conn.SetReadDeadline(time.Now().Add(stalledAfter)) // if this fails, the read reports the cause
 			f.limited = true
 		}
 		n, err := io.ReadFull(f.buf, piece)

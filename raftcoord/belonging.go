@@ -12,7 +12,8 @@ import (
 //
 // A disk that Raft has not used yet keeps its identity. The bootstrapping instance may already have
 // listed this server, and if a majority came back with new identities, no leader could be elected.
-// A disk that has lost its log has also lost its votes, and gets a new identity.
+// A disk that has lost its log, which shows as an empty log although identity.Begun is set, has
+// also lost its votes, and gets a new identity.
 //
 // A used disk without an identity, or without a cluster in it, is refused: nothing tells whose log
 // it holds.
@@ -110,7 +111,8 @@ func (n *Node) cluster() string {
 }
 
 // adopt makes this server accept Raft connections from cluster, unless it participates in another.
-// Only the goroutine of form, or of discover in an ephemeral instance, calls it.
+// Only the goroutine that looks for the cluster calls it: Node.form, or Node.discover in an
+// ephemeral instance.
 func (n *Node) adopt(cluster string) error {
 	if n.self().Cluster == cluster || !n.release() {
 		return nil
@@ -123,8 +125,10 @@ func (n *Node) adopt(cluster string) error {
 }
 
 // release abandons a cluster whose ID this server has only learned. It returns false if the server
-// participates in that cluster, which may begin during the call. Pending RPCs are drained first,
-// because mixing the logs of two clusters on one disk would corrupt both.
+// already participates in that cluster, because mixing the logs of two clusters on one disk would
+// corrupt both. An RPC that is under way can still make it participate, so release refuses new Raft
+// connections, drains the pending RPCs, and checks again. After a result of true, connections stay
+// refused until adopt has set the next cluster.
 func (n *Node) release() bool {
 	if n.bound() {
 		return false

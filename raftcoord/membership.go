@@ -40,12 +40,14 @@ const (
 type electorate struct {
 	servers   []raft.Server
 	maxVoters int
-	// lost says for how long a server has not answered, 0 where it does.
+	// lost returns for how long a server has not answered, or 0 if it answers. A server that has
+	// been silent for lostAfter may be replaced.
 	lost      func(raft.ServerID) time.Duration
 	lostAfter time.Duration
 }
 
-// errAnswers means that a server cannot be replaced now.
+// errAnswers means that an applicant cannot yet replace the earlier server of its instance, because
+// that server may still be running. The applicant may retry.
 var errAnswers = errors.New("another server of the same instance answers still")
 
 // admit returns the membership changes for a join request, or none if the server's entry is up to
@@ -88,9 +90,10 @@ func (e electorate) admit(a applicant) ([]change, error) {
 	return changes, nil
 }
 
-// keep returns the changes for an applicant that is a member already, as s. It updates an address
-// that has changed. Otherwise it promotes a non-voter that has caught up, if there are fewer than
-// maxVoters, or in place of a voter that has been silent for lostAfter.
+// keep returns the changes for an applicant that is a member already. s is its entry in Raft's
+// configuration. It updates an address that has changed. Otherwise it promotes a non-voter that has
+// caught up, if there are fewer than maxVoters, or in place of a voter that has been silent for
+// lostAfter.
 func (e electorate) keep(s raft.Server, a applicant) []change {
 	voter := s.Suffrage == raft.Voter
 	switch {

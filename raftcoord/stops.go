@@ -11,15 +11,18 @@ import (
 	"github.com/weirstream/weir/internal/remote/peer"
 )
 
-// A server that stops gracefully tells the others. Their failures to reach it are then expected, and
-// they log no warning about them. An announcement changes nothing but the log.
+// A server that stops gracefully tells the others. Their failures to reach it are then expected,
+// and they log no warning about them. Such an announcement has no effect on Raft's elections or
+// membership.
 
 const (
-	// plannedAbsence is how long an announcement excuses a server, which means that failures to reach
-	// it cause no warning. A roll brings the server back sooner.
+	// plannedAbsence is how long an announcement excuses a server, which means that failures to
+	// reach it cause no warning. A rolling restart normally brings the server back within that
+	// time.
 	plannedAbsence = 5 * time.Minute
-	// lateReports is how long the excuse outlasts the return. Raft logs a failure some time after it has
-	// happened, and does not say which process it has failed to reach.
+	// lateReports is how long a server stays excused after its new process has connected. Raft logs
+	// a failure some time after it has happened, and does not say which process it has failed to
+	// reach.
 	lateReports = time.Second
 	// maxAnnounceTime bounds the delay that an unreachable peer adds to a stop.
 	maxAnnounceTime = time.Second
@@ -113,8 +116,9 @@ func (p *plannedStops) hasAddress(hostPort string) bool {
 // and has not been back for more than a second.
 func (n *Node) StoppedGracefully(instance string) bool { return n.stops.hasInstance(instance) }
 
-// announceStop tells the other servers that this one stops, while leave runs. If a failure has
-// ended ctx, it only calls leave.
+// announceStop tells the other servers that this one stops, and meanwhile calls leave, the caller's
+// last step in the cluster. If a failure has ended ctx, the stop is not graceful, so it only calls
+// leave.
 func (n *Node) announceStop(ctx context.Context, leave func()) {
 	if n.opts.IsGraceful != nil && !n.opts.IsGraceful(context.Cause(ctx)) {
 		leave()

@@ -18,8 +18,9 @@ type Front struct {
 	Released int64
 	// Greatest is the greatest time of any record, apart from those of a producer whose clock is fast.
 	Greatest int64
-	// Current is the wall-clock time at which no partition had a backlog. It falls to NoTime while one
-	// has, and downstream of an operator that still holds a part of it.
+	// Current is the wall-clock time at which no partition had a backlog. It falls to NoTime while any
+	// partition has a backlog. It is also NoTime downstream of an operator that still holds records of
+	// a backlog.
 	Current int64
 	// Written is the Kafka timestamp that the slowest partition has reached, or the earliest one that
 	// an operator still holds. It is NoTime until each partition with unread records has delivered one.
@@ -28,12 +29,13 @@ type Front struct {
 	Lags Lags
 }
 
-// Initial is the due time of the first row of a key in the initial content of a table without event
-// time. A snapshot or a compacted topic does not tell since when such a row has existed.
+// Initial is the due time for the rows that a table without event time already has when the job first
+// starts. It applies to the first such row of each key. A snapshot or a compacted topic does not tell
+// since when the row has existed, so the row gets the earliest time.
 const Initial = MinTime
 
-// FarFuture is how many milliseconds a stored time must be ahead of the wall clock to be doubted. No
-// time zone is off by as much.
+// FarFuture is in milliseconds. A restore treats a stored time as probably wrong if it is further than
+// that ahead of the wall clock. A mix-up of time zones cannot cause so large a difference.
 const FarFuture = 26 * 60 * 60 * 1000
 
 // NoFront returns the front of an input of which nothing is known yet.
@@ -57,15 +59,16 @@ func (f Front) Raise(next Front) Front {
 	}
 }
 
-// Pending returns f downstream of an operator that may have a result for the time t, once more
-// input has come.
+// Pending returns the front that an operator passes on if further input may still make it emit a
+// result for the time t. It limits Read and Settled to t, so that later steps expect that result.
 func (f Front) Pending(t int64) Front {
 	f.Read = min(f.Read, t)
 	f.Settled = min(f.Settled, t)
 	return f
 }
 
-// HeldAt returns w downstream of an operator that is still working on the records from the time t on.
+// HeldAt returns the watermark that an operator passes on while it still holds records with the time t
+// or later. It limits Time to t, and also Read, Settled and Released of the front.
 func (w Watermark) HeldAt(t int64) Watermark {
 	w.Time = min(w.Time, t)
 	w.Front = w.Front.Pending(t)

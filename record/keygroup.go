@@ -8,8 +8,9 @@ type KeyGroup int32
 // NoGroup marks a record whose key group is not computed.
 const NoGroup KeyGroup = -1
 
-// GroupOf returns the key group of key among groups. With groups a multiple of a topic's partition count n, the result
-// mod n is the partition to which Kafka's Java client sends the key.
+// GroupOf returns the key group of key. groups is the job's number of key groups. If that number is a
+// multiple of a topic's partition count n, the result mod n is the partition to which Kafka's Java
+// client sends the key.
 func GroupOf(key []byte, groups int) KeyGroup {
 	return KeyGroup(Hash(key) % uint32(groups))
 }

@@ -17,7 +17,7 @@ const (
 	MinTime int64 = -62135596800000
 	// MaxTime is the end of the year 9999. No event time is later, so adding a duration cannot overflow.
 	MaxTime int64 = 253402300799999
-	// Beginning is before every event time and every time that a duration away from one can give.
+	// Beginning is before every event time, even after any duration has been subtracted from that time.
 	Beginning int64 = -1 << 60
 	// NoTime is the watermark of an input of which nothing is known yet.
 	NoTime int64 = math.MinInt64
@@ -87,7 +87,8 @@ type Watermark struct {
 	Loading bool
 	// Greatest is the greatest event time, or Kafka timestamp for a TTL, that the sources have read.
 	Greatest int64
-	// Front serves the operators that sort a backlog, and those for which no record is late.
+	// Front tells how far Kafka has been read (front.go). It is for the operators that sort a backlog,
+	// and for those that never treat a record as late.
 	Front Front
 	// Leads is set only in the watermarks with which subtasks tell each other how far their sources
 	// have read. Min and Raise leave it out.
@@ -101,11 +102,13 @@ type Watermark struct {
 // stays unread for one round, in which all subtasks read the tables to their current ends. Rounds are
 // numbered; see package rounds.
 type Rounds struct {
-	// Passed is the last round whose changes of the tables have all arrived. In a watermark that tells
-	// other subtasks of the progress (see Watermark.Leads), it holds for all lookups of the sender.
+	// Passed is the last round for which all changes of the tables have arrived at this point of the
+	// plan. Subtasks also send each other watermarks to report their progress (see Watermark.Leads).
+	// There, Passed is the last round that has arrived at all lookups of the sender.
 	Passed int64
-	// Joined is the last round that the subtask has begun. Loading is true while it reads the initial rows
-	// of such a table, or the records of earlier rounds. Like Leads, both are only for other subtasks.
+	// Joined and Loading are set only in those reports. Joined is the last round that the sender has
+	// begun. Loading is true while the sender reads the initial rows of a lookup's table, or is still
+	// busy with the stream records of earlier rounds.
 	Joined  int64
 	Loading bool
 }
@@ -172,9 +175,11 @@ func (w Watermark) Raise(next Watermark) Watermark {
 type Clock struct {
 	// Timed is true for a source with event time. Watermark and Greatest may then be NoTime.
 	Timed bool `json:"timed,omitempty"`
-	// Watermark is the partition's watermark, and Greatest is its greatest event time. Without
-	// Timed, Greatest is a Kafka timestamp. Watermark is then set only while the partition is behind the
-	// wall clock: state does not expire beyond Greatest until the wall clock has reached Watermark.
+	// Watermark is the partition's watermark, and Greatest is its greatest event time.
+	//
+	// Without Timed, Greatest is a Kafka timestamp, and Watermark has another use. If the partition's
+	// timestamps lag behind the wall clock, it is a wall-clock time, before which state does not expire
+	// beyond Greatest. Otherwise it is 1 for an idle partition, or 0.
 	Watermark int64 `json:"watermark,omitempty"`
 	Greatest  int64 `json:"greatest,omitempty"`
 	// Ahead is the greatest event time of the partition's last records, if that time is too far ahead

@@ -25,7 +25,8 @@ const topicsPerDiscovery = 1000
 // discoveryInterval returns the time between two checks for new partitions or topics. configured is
 // kafka.partition_discovery, and topics is the number of topics that the last check has listed.
 // urgent is true if a delay does harm, as it does with event time. The interval is then at most
-// timedDiscovery, which grows in proportion for more than topicsPerDiscovery topics.
+// timedDiscovery. Beyond topicsPerDiscovery topics, that limit grows in proportion to their number,
+// to limit the load on the brokers.
 func discoveryInterval(configured time.Duration, urgent bool, topics int) time.Duration {
 	interval := cmp.Or(configured, consumer.DefaultDiscovery)
 	if urgent {
@@ -35,10 +36,12 @@ func discoveryInterval(configured time.Duration, urgent bool, topics int) time.D
 }
 
 // watchPartitions drains the attempt when a source with event time has more partitions than the
-// plan. A running subtask cannot take one, because its watermark would have to fall. The next attempt
+// plan. A running subtask cannot add the partition: its watermark is the minimum over its
+// partitions, so the new one would lower it, and a watermark must never fall. The next attempt
 // starts the partition at the watermark that the last checkpoint has stored for its source.
 //
-// A table without event time drains the attempt too. Its lookups then wait for the new partitions.
+// A table without event time drains the attempt too. In the next attempt, the lookups in that table
+// wait until the new partitions are read, so that they do not miss the rows there.
 func (a *attempt) watchPartitions(ctx context.Context) {
 	var topics []string
 	for i := range a.Plan.Sources {
@@ -48,7 +51,9 @@ func (a *attempt) watchPartitions(ctx context.Context) {
 		}
 	}
 	for len(topics) > 0 && sleep.For(ctx, discoveryInterval(a.settings.Discovery, true, len(topics))) == nil {
-		_ = a.kafka.Refresh(ctx, topics...) // the consumer reports failures, and other clusters may have responded
+		// The error is ignored, because the consumer reports such failures. The topics may be in
+		// several Kafka clusters, and those in the clusters that have responded are still checked.
+		_ = a.kafka.Refresh(ctx, topics...)
 		for _, name := range topics {
 			if t, err := a.kafka.Topic(ctx, name); err == nil && len(t.Partitions) > a.Partitions[name] {
 				a.settings.Logger.Info("taking a checkpoint to add partitions to a source", "attempt", a.Number,
@@ -61,7 +66,8 @@ func (a *attempt) watchPartitions(ctx context.Context) {
 	}
 }
 
-// watchTopics follows the topics that the patterns of the sources match.
+// watchTopics drains the attempt when a topic that matches the topic pattern of a source is created
+// or deleted.
 func (a *attempt) watchTopics(ctx context.Context) {
 	var watchers sync.WaitGroup
 	watchers.Go(func() { a.watchNewTopics(ctx) })

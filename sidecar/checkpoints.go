@@ -68,17 +68,20 @@ func newCheckpoints(a *attempt) *checkpoints {
 // together. The coordinator holds them in memory, and one checkpoint may write them all, so their
 // size is limited.
 const (
-	// journalShare is state.cache divided by the size of all tails.
+	// journalShare limits the total size of all tails to 1/16 of the setting state.cache.
 	journalShare = 16
-	// maxJournal limits that size. A store in Kafka has maxTopicJournal, because quotas apply there.
+	// maxJournal is a fixed limit on that total. A checkpoint store in Kafka has the lower limit
+	// maxTopicJournal, because the brokers' quotas apply to it.
 	maxJournal, maxTopicJournal = 16 << 20, 2 << 20
-	// minTail and maxTail bound the share of one store.
+	// minTail and maxTail bound the tail of one state store.
 	minTail, maxTail = 256, 256 << 10
 )
 
 // tailBytes returns statestore.Options.TailBytes for a job with the given number of stores.
 func tailBytes(s *Settings, stores int) int {
-	if planted.Is(planted.ReuseLocalStore) { // that bug needs local files
+	// Tests plant this bug on purpose: a restart continues with the local files of a killed process.
+	// It needs the changes to be in those files, so tails are turned off.
+	if planted.Is(planted.ReuseLocalStore) {
 		return 0
 	}
 	total := int(min(s.State.Cache/journalShare, maxJournal))
@@ -105,7 +108,8 @@ func (c *checkpoints) Prepare(ctx context.Context, done coordinator.Complete) (m
 	if other := c.replaced.Load(); other != nil {
 		return record.Blob{}, other
 	}
-	if !a.settings.ExactlyOnce() { // with transactions, the commit makes this check
+	// No topic may have been recreated since the attempt began. With transactions, the commit checks that.
+	if !a.settings.ExactlyOnce() {
 		recreated := (*txsink.RecreatedError)(nil)
 		if err := a.txns.SameTopics(ctx); errors.As(err, &recreated) {
 			return record.Blob{}, err
@@ -136,7 +140,9 @@ func (c *checkpoints) Prepare(ctx context.Context, done coordinator.Complete) (m
 	}
 	a.tracker.Complete(m)
 	a.quiet.Observe(m.Positions, m.Written)
-	a.unsorted.Store(ctx, a.catalog) // the job does not read those records again after this checkpoint
+	// A later repair must know which ranges of the input were far out of order. They are stored before
+	// the manifest, because a restart from this checkpoint would not read those records again.
+	a.unsorted.Store(ctx, a.catalog)
 	what := fmt.Sprintf("the manifest of checkpoint %d", done.Checkpoint)
 	err = a.writes.Write(ctx, what, func(ctx context.Context) (err error) {
 		manifest, err = a.catalog.Write(ctx, m)
@@ -152,8 +158,8 @@ func (c *checkpoints) Committed(n record.CheckpointID, manifest record.Blob) {
 	c.attempt.membership.SetCheckpoint(manifest.Name, c.size.Load())
 	c.attempt.bound.Committed(n)
 	c.attempt.tracker.Committed(n)
-	// The former outputs (see Prepare) have their last records. Each further transaction of this
-	// attempt would still need those topics, so a new attempt starts without them.
+	// This commit has written the last records of the former outputs (see Prepare). Each further
+	// transaction of this attempt would still need those topics, so a new attempt starts without them.
 	if a := c.attempt; len(a.FormerOutputs) > 0 && !a.draining.Load() {
 		a.status.NoteDrain(a.Number, "the former outputs have their last records")
 		a.drain()
@@ -200,7 +206,8 @@ func (c *checkpoints) collect(ctx context.Context) {
 }
 
 // collectUpTo deletes what the committed checkpoint n has made obsolete: older checkpoints, a
-// claimed savepoint, and old automatic savepoints. It first tells the workers of the commit.
+// savepoint that was restored with --claim, and old automatic savepoints, which the job takes before
+// an edit or a rebuild. It first tells the workers of the commit.
 func (c *checkpoints) collectUpTo(ctx context.Context, n record.CheckpointID) {
 	for _, w := range c.attempt.team.Workers {
 		w.Committed(n)
@@ -274,7 +281,7 @@ func (c *checkpoints) pruneAutomatic(ctx context.Context) {
 func (a *attempt) noteCollected(at time.Time, err error) {
 	if a.catalog.LastSweep().Equal(at) {
 		a.cleanup.Note("abandoned uploads", err)
-		err = nil // the checkpoints are removed before the sweep
+		err = nil // a sweep runs only after the old checkpoints were deleted
 	}
 	a.cleanup.Note("old checkpoints", err)
 }
@@ -286,8 +293,9 @@ func (c *checkpoints) close() {
 }
 
 // deleteClaimed deletes a claimed savepoint once a checkpoint that no longer needs it is committed.
-// A savepoint is claimed if the job was restored from it with --claim. An automatic one stays,
-// because a restart would write it again and take it for a new savepoint.
+// A savepoint is claimed if the job was restored from it with --claim. An automatic savepoint is
+// not deleted. A restart with the same flags would write it again from its checkpoint, fail to
+// recognize it as the savepoint that was already restored, and refuse to run.
 func (a *attempt) deleteClaimed(ctx context.Context) {
 	if a.Claimed == nil || checkpoint.IsAutomatic(a.Claimed.Name) {
 		return

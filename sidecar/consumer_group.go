@@ -29,8 +29,8 @@ const newestCheckpoints = 16
 
 // Checkpointed implements txsink.GroupHistory. It returns the positions of the restored checkpoint,
 // and those of the newest checkpoints of earlier attempts, each only for the job's own Kafka
-// cluster. It skips this attempt's checkpoints, because the attempt marks the offsets that it
-// commits as its own.
+// cluster (inputs.Local). It skips this attempt's checkpoints. The attempt commits each offset to the
+// group with a mark in its metadata, so txsink recognizes those offsets without the checkpoints.
 func (h groupHistory) Checkpointed(ctx context.Context) ([][]record.Position, error) {
 	refs, err := h.catalog.List(ctx)
 	if err != nil {
@@ -58,7 +58,9 @@ func (h groupHistory) Checkpointed(ctx context.Context) ([][]record.Position, er
 	return all, nil
 }
 
-// MovedTo reports whether --seek has just moved a source to an offset of the group.
+// MovedTo reports whether --seek has made this attempt start at the given offset of the group.
+// Package txsink tests for this optional method. Without it, txsink would take such an offset for
+// another application's, because it lacks the job's mark.
 func (h groupHistory) MovedTo(offset record.Position) bool {
 	return slices.ContainsFunc(h.start.Translated, func(p record.Position) bool {
 		return p.Topic == offset.Topic && p.Partition == offset.Partition && p.Offset == offset.Offset

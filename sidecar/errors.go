@@ -10,7 +10,8 @@ type (
 	AnotherInstanceError = failure.AnotherInstanceError
 	// EmptyStoreError means that the checkpoint store has lost all checkpoints of the job.
 	EmptyStoreError = failure.EmptyStoreError
-	// InFlightError means that the pipeline has no destination for stored in-flight records.
+	// InFlightError means that a checkpoint has in-flight records that the changed pipeline cannot
+	// process, for example because their operator was removed.
 	InFlightError = failure.InFlightError
 	// LinkError means that the connection to another worker failed.
 	LinkError = failure.LinkError
@@ -38,7 +39,8 @@ type (
 	PlanError = failure.PlanError
 	// RemoteError is an error of another instance.
 	RemoteError = failure.RemoteError
-	// RestoredError means that a savepoint was already restored and later state would be dropped.
+	// RestoredError means that the named savepoint was already restored, and that the pipeline
+	// cannot keep all state of the job's last checkpoint since then.
 	RestoredError = failure.RestoredError
 	// SavepointError means that a savepoint cannot be restored.
 	SavepointError = failure.SavepointError
@@ -60,10 +62,11 @@ type (
 	HangError = osprocess.HangError
 )
 
-// Values of Settings.AcceptLoss that name no source or topic.
+// Settings.AcceptLoss (--accept-loss) lists the sources and topics whose loss an administrator has
+// accepted. It may also have these two special values.
 const (
-	// Checkpoints accepts the loss of all checkpoints of the job.
+	// Checkpoints is the value that lets a job start although all its checkpoints are lost.
 	Checkpoints = failure.Checkpoints
-	// InFlight accepts the loss of in-flight records.
+	// InFlight is the value that lets a job drop the in-flight records that it cannot process.
 	InFlight = failure.InFlight
 )

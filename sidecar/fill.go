@@ -30,7 +30,8 @@ func (s *supervisor) fillTopics(ctx context.Context) error {
 	return s.copier.Run(ctx, s.settings, func(what string) { s.status.SetState(admin.Recovering, what) })
 }
 
-// explainCopy says what an error about a filled topic means for its input.
+// explainCopy adds to an error about a filled topic what it means for the file or database table
+// that was copied there. It returns other errors unchanged.
 func (s *supervisor) explainCopy(err error) error {
 	fills := s.settings.Graph.Fills()
 	if gone, ok := errors.AsType[*consumer.RecreatedError](err); ok && fills[gone.Topic] != nil {
@@ -43,6 +44,8 @@ func (s *supervisor) explainCopy(err error) error {
 		return err
 	}
 
+	// The advice below is about correcting a file or a table. It does not apply to in.Rows, which are
+	// constant rows in the pipeline itself.
 	in := fills[bad.Topic]
 	if in == nil || in.Rows != nil {
 		return err

@@ -35,20 +35,24 @@ import (
 // Job is one instance of a job.
 type Job struct {
 	services
-	started   time.Time
+	started time.Time
+	// departure tracks the steps of a graceful shutdown; see handover.go.
 	departure *departure
 	// revision is that of this instance's pipeline.
 	revision string
-	// graphWarnings has what the records have shown to be wrong with the pipeline.
+	// graphWarnings has the problems of the pipeline that show only once records are read, such as a
+	// field that no record has.
 	graphWarnings *topology.Warnings
-	// deferred is nil unless the instance has joined its cluster without a topic that it needs.
+	// deferred is a startup check that has failed, because a topic is missing. The instance joins its
+	// cluster anyway, but does not coordinate until the check passes. It is nil if nothing has failed.
 	deferred *preflight.Deferred
 	// view is this instance's view of the other instances. It is noPeers until the instance has
 	// joined a cluster.
 	view atomic.Pointer[peerView]
-	// ending is the outcome of a graceful shutdown.
+	// ending is the text that describes how a graceful shutdown has ended; see Ending.
 	ending string
-	// left describes an attempt that could not be drained in time. Run owns it.
+	// left describes an attempt that could not be drained in time, for the StopError. Only the
+	// goroutine of Run uses it.
 	left *leftovers
 	// reads answers lookups of state. It is set once connect has succeeded.
 	reads *reads.Reader
@@ -96,7 +100,9 @@ func New(s Settings) *Job {
 		s.Timeouts.Missing = consumer.MissingAfter
 	}
 	if s.Until != "" {
-		s.Checkpoint.IdleInterval, s.Savepoints.Every = 0, 0 // see bounded.CheckSavepoint
+		// A bounded run keeps its checkpoint interval while it is idle. It takes no scheduled
+		// savepoints: a job that continued from one could write the run's last windows again.
+		s.Checkpoint.IdleInterval, s.Savepoints.Every = 0, 0
 	}
 	shareKafkaHistory(&s)
 
@@ -262,6 +268,8 @@ func (j *Job) runAttempts(ctx context.Context) (err error) {
 		j.left = s.left
 		return err
 	}
+	// Only the coordinator applies --seek. Check the values before joining, so that a wrong one stops
+	// this instance now, and not whenever it becomes the coordinator.
 	if err := restore.CheckSeeks(ctx, *j.settings, j.kafka, j.catalog); err != nil {
 		return err
 	}
@@ -277,7 +285,8 @@ func (j *Job) runAttempts(ctx context.Context) (err error) {
 	}
 }
 
-// runMember runs one membership in a cluster. An ephemeral instance may have several in a row.
+// runMember joins the cluster, and runs until the instance stops or is no longer a member. An
+// ephemeral instance may then return raftcoord.ErrRejoin, in order to join as a new member.
 func (j *Job) runMember(ctx context.Context, host *worker.Host, advertise string) error {
 	node, err := cluster.Join(cluster.Options{
 		Settings: j.settings, Status: j.status, Host: host, Watchdog: j.watchdog, Shutdown: j.shutdown, View: j,

@@ -25,7 +25,8 @@ type (
 	JobTransaction = ops.JobTransaction
 	// JobTransactions lists and ends the transactions of a job that runs elsewhere or not at all.
 	JobTransactions = ops.JobTransactions
-	// Progress receives the current operator and its entries so far while a savepoint is written.
+	// Progress is called from time to time while a savepoint is written. It receives the name of
+	// the current operator, and the number of that operator's entries that were written so far.
 	Progress = ops.Progress
 	// Reformed is what an instance knows of its job after Reform.
 	Reformed = ops.Reformed
@@ -40,8 +41,8 @@ var (
 	ErrAgainst = ops.ErrAgainst
 	// ErrReservedName means that the name of a savepoint has the form of a scheduled one.
 	ErrReservedName = ops.ErrReservedName
-	// ErrInFlight means that the savepoint of an upgrade would have in-flight records, which the running
-	// release cannot restore.
+	// ErrInFlight means that a checkpoint has in-flight records, and that its savepoint is meant for
+	// a release of Weir that cannot restore them.
 	ErrInFlight = ops.ErrInFlight
 )
 
@@ -54,8 +55,9 @@ func CreateSavepoint(ctx context.Context, s Settings, name string, p Progress) (
 // SavepointName returns the default name of a savepoint.
 func SavepointName(now time.Time) string { return ops.SavepointName(now) }
 
-// OpenSavepoint is FindSavepoint, but first writes the files of an automatic savepoint that
-// has none yet.
+// OpenSavepoint is like FindSavepoint, but also completes an automatic savepoint. The job takes such
+// a savepoint before an edit or a rebuild, by only keeping the files of its last checkpoint.
+// OpenSavepoint writes the savepoint's own copy of the state, if that does not exist yet.
 func OpenSavepoint(ctx context.Context, s Settings, c *checkpoint.Catalog, name string) (*checkpoint.Saved, error) {
 	return ops.OpenSavepoint(ctx, s, c, name)
 }
@@ -71,9 +73,9 @@ func LastCommitted(ctx context.Context, s Settings, catalog *checkpoint.Catalog)
 	return ops.LastCommitted(ctx, s, catalog)
 }
 
-// LookInto calls use with the state of a savepoint or of a checkpoint, which it pins meanwhile. It
-// connects to Kafka only to find the last committed checkpoint. If that checkpoint is deleted
-// despite the pin, use is called again with a newer one.
+// LookInto calls use with the state of a savepoint or of a checkpoint. It pins a checkpoint
+// meanwhile, which asks the running job not to delete it. It connects to Kafka only to find the last
+// committed checkpoint. If that one is deleted despite the pin, use is called again with a newer one.
 func LookInto(
 	ctx context.Context, s Settings, catalog *checkpoint.Catalog, of StateOf, use func(context.Context, *view.View) error,
 ) error {

@@ -20,7 +20,8 @@ import (
 	"github.com/weirstream/weir/txsink"
 )
 
-// Status implements admin.Job: the whole job, as far as this instance knows of the others.
+// Status implements admin.Job. It returns the status of the whole job: that of this instance,
+// combined with what this instance knows of the other ones.
 func (j *Job) Status() admin.Status {
 	s := j.peers().JobStatus(j.Own)
 	// This member of a cluster knows of no running attempt.
@@ -122,7 +123,7 @@ func (j *Job) fillRefusedLogins(s *admin.Status) {
 func (a *attempt) Members() (members []admin.Member) {
 	for i, m := range a.team.Members {
 		role := admin.RoleWorker
-		if i == 0 {
+		if i == 0 { // a team lists the coordinator first
 			role = admin.RoleCoordinator
 		}
 		partitions, groups := plans.Owned(a.Plan, m.Subtasks)
@@ -191,11 +192,11 @@ func (o observer) Phase(n record.CheckpointID, phase string, took time.Duration)
 	o.metrics.Phase(admin.Phase(phase), took)
 }
 
-// step is told of the steps of a commit.
+// step records in the metrics how long one step of a transaction's commit took.
 func (o observer) step(s txsink.Step, took time.Duration) { o.metrics.Phase(admin.Phase(s), took) }
 
 // Lookup implements admin.StateReader. It reads the files of a committed checkpoint, and does not
-// touch the tables of the running job.
+// touch the live state of the running job.
 func (j *Job) Lookup(ctx context.Context, operator, key string) (text []byte, err error) {
 	if !j.status.Connected() {
 		return nil, failure.ErrNoCheckpoint
@@ -203,7 +204,7 @@ func (j *Job) Lookup(ctx context.Context, operator, key string) (text []byte, er
 	return j.reads.Lookup(ctx, operator, key)
 }
 
-// LookupKeys implements admin.KeysReader, in the way of Lookup.
+// LookupKeys implements admin.KeysReader. Like Lookup, it reads only a committed checkpoint.
 func (j *Job) LookupKeys(ctx context.Context, operator string, keys []string) (text []byte, err error) {
 	if !j.status.Connected() {
 		return nil, failure.ErrNoCheckpoint
@@ -211,8 +212,10 @@ func (j *Job) LookupKeys(ctx context.Context, operator string, keys []string) (t
 	return j.reads.LookupKeys(ctx, operator, keys)
 }
 
-// lastCommit returns the last checkpoint that this instance knows to be committed. The coordinator
-// knows at once, and notifies the other instances before it collects older checkpoints.
+// lastCommit returns the last checkpoint that this instance knows to be committed. It is the later
+// of the commit that the instance was notified of and the one in the job's status. The coordinator
+// notifies the other instances of a commit before it deletes older checkpoints, so that they switch
+// to the new checkpoint while the old files still exist.
 func (j *Job) lastCommit() (checkpoint.Ref, error) {
 	last := j.status.LastCommit()
 	if c := j.Status().Checkpoints.Committed; c != nil && record.CheckpointID(c.ID) > last.Checkpoint {

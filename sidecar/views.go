@@ -25,8 +25,8 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// viewServer is a *serve.Server. It keeps Pebble's generic types out of the packages that use a Job,
-// which would compile them again.
+// viewServer is implemented only by *serve.Server. It is an interface to save build time: with the
+// concrete type in Job, each package that uses a Job would compile Pebble's generic types again.
 type viewServer interface {
 	admin.ViewServer
 	Status(instance string) []jobstatus.View
@@ -63,8 +63,8 @@ func (j *Job) startedViews() viewServer {
 }
 
 // viewSnapshots returns the options with which views save and load their snapshots. It may be
-// called before the checkpoint store is open, so the store is passed as a function. A view calls
-// that only after it knows a commit.
+// called before the checkpoint store is open, so j.catalog is passed as a function. A view calls
+// that function only after it has learned of a committed checkpoint, and the store is open by then.
 func (j *Job) viewSnapshots() follow.Snapshots {
 	return follow.Snapshots{
 		Store:        snapshots.NewStore(j.settings.Checkpoint.Store, func() *checkpoint.Catalog { return j.catalog }),
@@ -79,12 +79,13 @@ type jobCommits struct {
 	job *Job
 	// ledger is nil until the instance has connected.
 	ledger *ops.CommitPoller
-	// waits has, by source, how long its input had been held up at the last call of Reported. It is
-	// nil before the first call.
+	// waits has the results for inputWait, by source. Reported updates it, and it is nil before the
+	// first call of Reported.
 	waits atomic.Pointer[map[string]time.Duration]
 }
 
-// inputWait returns how long the input of a source has been held up.
+// inputWait returns how long the input of a source has been blocked, for example by an open
+// transaction or a failing broker; see jobstatus.InputWaits.
 func (c *jobCommits) inputWait(source string) time.Duration {
 	if waits := c.waits.Load(); waits != nil {
 		return (*waits)[source]
@@ -92,8 +93,8 @@ func (c *jobCommits) inputWait(source string) time.Duration {
 	return 0
 }
 
-// NextCommit implements commits.Job. It returns nil once the instance has left the job, because it
-// then hears of no more commits.
+// NextCommit implements commits.Job. It returns nil once the instance has left the job in a shutdown
+// or handover, because it is then no longer notified of commits.
 func (c *jobCommits) NextCommit() <-chan struct{} {
 	if closed(c.job.departure.done) {
 		return nil

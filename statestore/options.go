@@ -70,8 +70,9 @@ type Options struct {
 	// Subtask is the number of the subtask in the job, Operator the name of the operator.
 	Subtask  int
 	Operator string
-	// Run names this run of the job. Uploads are named Run/Operator/Subtask/…, so it is different for each Open of a
-	// store: the names of Pebble's files repeat after a restore with other content.
+	// Run names this run of the job, and must be different for each Open of a store. Uploads are
+	// named Run/Operator/Subtask/…. After a restore, Pebble reuses file names for other content, so
+	// with the same Run an upload could collide with an earlier one.
 	Run string
 	// Ahead, if not nil, uploads during Open the state that is restored entry by entry, as from a
 	// savepoint. Otherwise the first checkpoint would have to upload it while its transaction is
@@ -83,12 +84,13 @@ type Options struct {
 	// Budget, if not nil, is shared with the other stores of the subtask. CacheBytes is then the
 	// store's share of it.
 	Budget *Budget
-	// Pace, if not nil, fits the snapshots of Pebble to the speed of the checkpoint store.
+	// Pace, if not nil, lowers the dirty limit of a Pebble store while the checkpoint store is
+	// slow, so that a snapshot does not outlast its Kafka transaction.
 	Pace *Pace
 	// Log is slog.Default() by default.
 	Log *slog.Logger
 
-	fs    vfs.FS // under Pebble; tests put faults there
+	fs    vfs.FS // Pebble's file system; tests inject faults there
 	bases bool   // makes a base where there would be ingested SSTables, for tests
 	// alwaysReclaim reclaims space whether or not there is dead data, for tests.
 	alwaysReclaim bool
@@ -123,7 +125,7 @@ func (o Options) withDefaults() Options {
 		o.DeltaBytes = o.CacheBytes / 2
 	}
 	if o.Backend != Pebble {
-		o.Pace = nil // each snapshot holds the whole state
+		o.Pace = nil // each snapshot holds the whole state, so a lower dirty limit would not shrink it
 	}
 	if o.Backend == Memory {
 		o.Dir = "" // a restore from files of another backend goes through the system's temporary directory

@@ -33,5 +33,7 @@ func (m *reloadMeter) observe(now time.Time, stats memtable.Stats) float64 {
 	if m.accesses < minAccesses {
 		return 0
 	}
-	return min(1, m.reloads/m.accesses) // a prefetched key may not have been used yet
+	// The ratio can exceed 1. A prefetch counts as a reload at once, but as an access only when the
+	// operator uses the key.
+	return min(1, m.reloads/m.accesses)
 }

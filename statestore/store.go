@@ -16,7 +16,7 @@ import (
 	"github.com/weirstream/weir/statestore/internal/storedir"
 )
 
-// Classes of what Err returns and Persist wraps.
+// The errors of Err and Persist can be tested against these with errors.Is.
 var (
 	// ErrSync means that fsync failed. A later fsync may succeed although the data is lost.
 	ErrSync = diskio.ErrSync
@@ -150,7 +150,7 @@ func (s *Store) Freeze(n record.CheckpointID) *Snapshot {
 // Full reports whether the dirty limit is reached: the changes that are not yet persisted amount to
 // Options.DirtyBytes. The subtask should take no more input until a checkpoint is persisted.
 // Changes since the start of a flush in the background count until that flush has ended.
-// Options.Pace may lower the limit.
+// Options.Pace may set a lower limit, which it calls its window.
 func (s *Store) Full() bool {
 	return s.cache.Full() || s.cache.DirtyBytes()+s.cache.FrozenBytes() >= s.options.Pace.window()
 }
@@ -169,14 +169,16 @@ func (s *Store) Filling() bool {
 // once. Any goroutine may call it.
 func (s *Store) Discarded() []record.Blob { return s.backend.Discarded() }
 
-// Committed tells that checkpoint n is committed: local copies of older ones are dropped. Any goroutine may call it.
+// Committed notifies the store that checkpoint n is committed, so that it drops the local copies of
+// older ones. Any goroutine may call it.
 func (s *Store) Committed(n record.CheckpointID) error { return s.backend.Committed(n) }
 
 // HasDatabase reports whether the store has an open database. It has none, and no open files, until
 // it flushes or restores flushed state. Any goroutine may call it.
 func (s *Store) HasDatabase() bool { return s.backend.HasDatabase() }
 
-// Close releases memory and files. Every Persist must have returned. What was not persisted is gone, as intended.
+// Close releases memory and files. Every Persist must have returned. Changes that were not
+// persisted are discarded, because the next Open restores a checkpoint.
 func (s *Store) Close() error {
 	s.deleter.Stop()
 	if s.backend == nil {

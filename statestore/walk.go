@@ -52,8 +52,8 @@ type Assembly struct {
 	backend groupScanner
 }
 
-// groupScanner is a *chain.Backend. It keeps Pebble's generic types out of the packages that use an
-// Assembly, which would compile them again.
+// groupScanner hides a *chain.Backend behind an interface, to save build time. Otherwise Go would
+// compile Pebble's generic types again in each package that uses an Assembly.
 type groupScanner interface {
 	Scan(table uint32, group record.KeyGroup, visit func(key, value []byte) error) error
 }

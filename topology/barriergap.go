@@ -7,9 +7,9 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 )
 
-// LimitBarrierGap shortens the longest time between two barriers, gap, if an operator needs them
-// more often even while no records arrive. An example is a TTL by processing time, whose clock
-// advances only at barriers; see verb.Compiled.BarrierGap.
+// LimitBarrierGap returns the longest time that may pass between two barriers. That is gap, unless
+// an operator needs barriers more often, even while no records arrive. An example is a TTL by
+// processing time, whose clock advances only at barriers; see verb.Compiled.BarrierGap.
 func (g *Graph) LimitBarrierGap(gap time.Duration) time.Duration {
 	inner := g.inner()
 	for i := range inner.Operators {
@@ -35,7 +35,8 @@ func (g *Graph) HasAsync() bool {
 	return slices.ContainsFunc(g.inner().Operators, func(o dag.OperatorNode) bool { return o.Compiled.Async })
 }
 
-// retriesKeys reports whether the events of a key can wait in the state of o for a retry.
+// retriesKeys reports whether the events of a key can wait in the state of o for a retry. That is
+// so for an operator with the option "retry", whose verb.State declares it with RetriesKeys.
 func retriesKeys(o dag.OperatorNode) bool {
 	state, ok := o.Compiled.State.(interface{ RetriesKeys() bool })
 	return ok && state.RetriesKeys()

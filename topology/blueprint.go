@@ -22,8 +22,8 @@ type SinkBlueprint = blueprint.SinkBlueprint
 // ErrVersion means that a stored job graph has content that this version of Weir does not know.
 var ErrVersion = blueprint.ErrVersion
 
-// PlanVersion is the version of the blueprints that this binary stores. It converts those of earlier
-// versions, and a binary with an earlier version refuses this one.
+// PlanVersion is the version of the blueprints that this binary stores. This binary converts
+// blueprints of earlier versions. A binary with a lower PlanVersion refuses those of this version.
 const PlanVersion = blueprint.Version
 
 // PlanVersionOf returns the version in which a blueprint was stored.
@@ -33,8 +33,8 @@ func PlanVersionOf(text []byte) (int, error) { return released.VersionOf(text) }
 // are, and other values as JSON. The zero value assumes that encoding.
 type KeyForm = blueprint.KeyForm
 
-// CanonicalKeyForm is the key form that a blueprint records for state that is keyed in canonical
-// form.
+// CanonicalKeyForm is the number that a blueprint records for the current key form. In that form,
+// {"a":1,"b":2} and {"b":2,"a":1} are one key. In the old form 0, they are two.
 const CanonicalKeyForm = blueprint.CanonicalKeyForm
 
 // UnknownVerbError means that stored state belongs to a verb that this binary does not have.
@@ -45,8 +45,8 @@ func (g *Graph) Blueprint() *Blueprint {
 	return blueprint.Of(g.inner())
 }
 
-// ParseBlueprint parses the result of Text from this or an earlier version. It rejects unknown
-// content with ErrVersion, because partly understood state could be lost silently.
+// ParseBlueprint parses the result of Blueprint.Text from this or an earlier version. It rejects
+// unknown content with ErrVersion, because partly understood state could be lost silently.
 func ParseBlueprint(text []byte) (*Blueprint, error) {
 	return released.Parse(text)
 }

@@ -1,20 +1,22 @@
 // Package topology turns a pipeline file into a logical graph and that into a physical plan, and
-// compares it with stored state. Each verb is a package that implements package verb, and a line in
-// internal/compile/dag/verbs.go.
+// compares it with stored state. Each verb is a package that implements the interfaces of package
+// verb, and is registered in internal/compile/dag/verbs.go.
 //
 //	Spec (as written)  --Compile-->  Graph (checked)  --NewPlan-->  Plan (for one number of subtasks)
 //
-// Compile reports every validation error at once, with the position of each. The plan follows three
-// rules:
+// Compile reports every validation error at once, with the position of each. A route assigns each
+// key group to a subtask. The plan follows three rules:
 //
 //   - An output partition has one writer. The records of a sink therefore move, by key group, to
 //     the subtask that owns the partition, and are encoded there. Streams that were moved by the
 //     same route before stay where they are.
-//   - Keyed state is owned by key group, by one main route for the whole job. The groups that are
-//     equal modulo the greatest common divisor of the partition counts belong together, so that a
-//     record whose input and output are both partitioned by its key stays in its subtask. An output
-//     whose partition count the main route cannot follow has a route of its own.
-//   - A key is changed upstream of the edge, and the record's key group is then recomputed.
+//   - Keyed state is owned by key group, by one main route for the whole job. Let d be the greatest
+//     common divisor of the topics' partition counts. Key groups with the same remainder modulo d
+//     go to the same subtask, so that a record whose input and output are both partitioned by its
+//     key stays in its subtask. A topic is left out of d if it would make d less than the number of
+//     subtasks. An output that is left out has a route of its own.
+//   - If an operator needs another key, the record gets that key before it moves to another
+//     subtask, and its key group is then recomputed.
 //
 // A trap: between operators the value of a record is either opaque bytes of a format or a row
 // (package row), and which of the two is known only to the plan. Whatever leaves the job, dead

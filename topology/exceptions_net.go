@@ -8,13 +8,14 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// A sink with net changes writes only the last row of each key in a checkpoint. Its readers should
-// then never see half of an update, such as a debit without its credit. This file lists the parts
-// of a pipeline that can break that promise.
+// A sink with net changes writes only the last row of each key in a checkpoint. Consumers of its
+// topic should then never see half of an update, such as a debit without its credit. This file
+// lists the parts of a pipeline that can break that promise.
 
-// NetExceptions lists where a transaction of a sink with net changes can hold a part of an
-// update. The result is nil if g has no such sink. The kinds are input_partitions, shared_topic, ttl,
-// call and watermark. The second argument, whether barriers are aligned, has no effect.
+// NetExceptions lists the places in g that can make a sink with net changes commit only a part of an
+// update. The result is nil if g has no such sink. Exception.Kind is input_partitions, shared_topic,
+// ttl, call or watermark, and the messages below explain each. The second argument, whether barriers
+// are aligned, is ignored and remains only so that the published signature does not change.
 func NetExceptions(g *Graph, _ bool) []Exception {
 	inner := g.inner()
 	var list exceptions
@@ -48,6 +49,7 @@ func NetExceptions(g *Graph, _ bool) []Exception {
 func (e *exceptions) delays(g *dag.Graph, feeds map[string]bool) {
 	const waits = "Records wait for the watermark, so their effects may reach different transactions."
 
+	// An operator comes after its inputs in g.Operators, so one backward pass finds all of upstream.
 	for i := range slices.Backward(g.Operators) {
 		o := &g.Operators[i]
 		if !feeds[o.Name] {
@@ -61,9 +63,10 @@ func (e *exceptions) delays(g *dag.Graph, feeds map[string]bool) {
 		retries := o.Spec != nil && verb.Arg{Items: o.Spec.Args}.Get("retry").Given()
 		e.addIf(retries, "call", path,
 			"An event that waits for the retry of its key may reach a later transaction than the record's other effects.")
-		// Records wait in two places. An operator with state sorts its timed input, unless it has
-		// order: arrival or no reader needs the order (Immediate). The table that stores its results
-		// (Rows) sorts their changes, unless no reader needs that order (ImmediateRows).
+		// Records wait in two places. An operator with state (Keyed) sorts an input that has event
+		// time (Timed), unless it is set to "order: arrival" or no reader needs the order of time
+		// (Immediate). The table that stores the operator's results (Rows) sorts their changes, unless
+		// no reader needs those in the order of time (ImmediateRows).
 		sorts := o.In.Timed && o.Keyed && !o.Compiled.Arrival && !o.Pace.Immediate
 		e.addIf(sorts || o.Out.Timed && o.Rows != nil && !o.Pace.ImmediateRows, "watermark", path, waits)
 	}

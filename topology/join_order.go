@@ -9,18 +9,23 @@ import (
 )
 
 // A SQL script can compile to several graphs, its forms: with another order of its joins, with
-// timestamps in milliseconds, or with lookups that keep the order of a key. They give the same kind
-// of results, but store different state. This file picks the form that fits a job's stored state.
+// timestamps in milliseconds, or with lookup joins in which records with the same Kafka key cannot
+// overtake each other. The forms give the same kind of results, but store different state. This file
+// picks the form that fits a job's stored state.
 
 // ScriptForm is one such form before it is compiled, as Spec.Reordering, Spec.InKeyOrder and
 // Spec.InMillis hold it. It is for Weir's commands.
 type ScriptForm = written.Form
 
-// GraphFor returns the graph that continues from a stored plan, which is empty for a new job. The result
-// is g, unless g is a script whose joins can run in other orders. The order that keeps most
-// of the stored state is then chosen. All orders read and write the same topics in the same way.
-// A job that began on one of the first four releases also keeps its timestamps; see [HasMillisForm].
-// Lookups keep their form too; see [KeyOrderNotes].
+// GraphFor returns the form of g that a job should run. stored is the plan in the job's checkpoint,
+// and is empty for a new job. The result is g unless g is a script with several forms:
+//
+//   - A job that began on one of the first four releases goes on cutting its timestamps to
+//     milliseconds; see [HasMillisForm].
+//   - The joins run in the order that keeps most of the stored state. All orders read and write the
+//     same topics in the same way.
+//   - A job keeps the kind of lookup joins that it has stored, unless the script asks for a change;
+//     see key_order.go and [KeyOrderNotes].
 func GraphFor(g *Graph, stored []byte) *Graph {
 	g = withDigitsOf(g, stored)
 	g = withJoinOrderOf(g, stored)
@@ -28,9 +33,12 @@ func GraphFor(g *Graph, stored []byte) *Graph {
 }
 
 // withJoinOrderOf returns the form of g whose order of joins disturbs the stored state the least.
-// stored is the plan of the checkpoint. Among equally good forms, a preferred one wins, and
-// otherwise g stays. A form that moves a join with an ON clause (MovesOn) is a candidate only if
-// the stored job has already left the written order.
+// stored is the plan of the checkpoint. Among equally good forms, the one that a new job would run
+// (Preferred) wins, and otherwise g stays.
+//
+// Weir reorders only joins that are written with commas or CROSS JOIN. But a job that has started
+// in another order keeps it, even if the user then rewrites those joins with ON. So a form that moves
+// a join with an ON clause (MovesOn) is a candidate only if the stored plan is already reordered.
 func withJoinOrderOf(g *Graph, stored []byte) *Graph {
 	others := reordered(g)
 	if others == nil {
@@ -72,7 +80,8 @@ func GraphWith(g *Graph, features map[StateFeature][]string) *Graph {
 	return g
 }
 
-// inJoinOrder returns the form of g whose order of joins is named in uses, or g if there is none.
+// inJoinOrder returns the form of g whose identifier JoinOrder is in uses, or g if there is none.
+// uses is the list that Plan.Features has for FeatureJoinOrder.
 func inJoinOrder(g *Graph, uses []string) *Graph {
 	for _, other := range reordered(g) {
 		if slices.Contains(uses, other.compiled.JoinOrder) {
@@ -82,7 +91,8 @@ func inJoinOrder(g *Graph, uses []string) *Graph {
 	return g
 }
 
-// reordered returns the graphs with other orders of joins. It returns nil if g is one of those.
+// reordered returns the forms of g with other orders of joins. Only the graph with the written order
+// lists them, so the result is nil if g is itself reordered.
 func reordered(g *Graph) (others []*Graph) {
 	if g == nil || g.compiled == nil {
 		return nil
@@ -106,7 +116,8 @@ func inForm(g *Graph, form *dag.Graph) *Graph {
 	return other
 }
 
-// isChanged reports whether a program has set a field of a node.
+// isChanged reports whether a Go program has changed a source, operator or sink of g since it was
+// compiled.
 func isChanged(g *Graph) bool {
 	compiled := graphOf(g.compiled)
 	//nolint:govet // unchanged nodes share their errors
@@ -131,6 +142,7 @@ func disruption(g *Graph, stored []byte) []int {
 	}
 
 	var losing, emptied int
+	// The callback tells Compare that the user has declared no changed key to be the same as before.
 	for _, t := range Compare(before, g.Blueprint(), func(string) bool { return false }) {
 		// From is "" for a new step, which has no state to lose. To is "" for a removed one.
 		if t.From != "" && len(t.Losses()) > 0 {

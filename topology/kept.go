@@ -31,8 +31,9 @@ func Divide(g *Graph, topics, incomplete []string) Division {
 	return kept.Divide(g.Blueprint(), topics, incomplete)
 }
 
-// DividedGraphs returns two forms of g: the one that is compared with the state from before the
-// repair, and the one that is compared with the replayed state. It is for Weir's own packages.
+// DividedGraphs returns the graphs with which to check what state g can restore in a repair.
+// continued has only the kept queries, and is checked against the state from before the repair.
+// replayed is checked against the state that the replay has built. It is for Weir's own packages.
 func DividedGraphs(g *Graph, d Division) (continued, replayed *Graph) {
 	return graphOf(kept.Continued(g.inner(), d)), graphOf(kept.Replayed(g.inner(), d))
 }
@@ -42,7 +43,9 @@ func DividedGraphs(g *Graph, d Division) (continued, replayed *Graph) {
 // packages.
 func MutedTargets(p *Plan, d Division) map[Target]bool { return kept.Muted(p.inner(), d) }
 
-// QueryOptions describes the connector options of the query of a topic. It is for Weir's own packages.
+// QueryOptions returns a text with the connector options and error policies of the query that
+// writes a topic. A stored plan lacks most of them, so callers compare this text to detect a change.
+// It is for Weir's own packages.
 func QueryOptions(g *Graph, topic string) string {
 	return kept.Options(g.inner(), topic, StreamsBefore(g, topic))
 }
@@ -68,19 +71,22 @@ func OnlyTables(stored *Blueprint, sources []string) *Blueprint {
 	return kept.OnlyTables(stored, sources)
 }
 
-// IsStepOfSources reports whether a destination of in-flight records belongs to one of the sources.
-// It is for Weir's own packages.
+// IsStepOfSources reports whether destination names a step of one of the sources. destination is
+// the name under which a checkpoint stores the receiver of in-flight records, such as
+// "operator customers.rows by key". It is for Weir's own packages.
 func IsStepOfSources(destination string, sources []string) bool {
 	return kept.IsStepOf(destination, sources)
 }
 
-// NeedsOnlyRows reports whether the stored rows of a source determine the results of its readers.
-// list compares g with a result of OnlyTables. It is for Weir's own packages.
+// NeedsOnlyRows reports whether the stored rows of a source determine the results of its readers,
+// so that a replay need not read its topic again. list has the transitions to g from a result of
+// OnlyTables. It is for Weir's own packages.
 func NeedsOnlyRows(g *Graph, source string, list []Transition) bool {
 	return kept.NeedsOnlyRows(g.Blueprint(), source, list)
 }
 
-// IsTableRow reports whether a stored entry of a table holds a row. It is for Weir's own packages.
+// IsTableRow reports whether a stored entry of a table holds a row. A deleted key can have an entry
+// too. It is for Weir's own packages.
 func IsTableRow(e verb.Entry) bool { return stage.IsRow(e) }
 
 // CountWaiting returns the number of buffered records in a stored entry. It is for Weir's own

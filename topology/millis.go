@@ -6,9 +6,11 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/released"
 )
 
-// The first four releases cut a TIMESTAMP(6) to milliseconds. Their state cannot be converted: a stored
-// row would no longer meet its partner in a join, and an update would miss its key in a topic. A script
-// with such a type therefore has a second graph, with which those jobs continue.
+// The first four releases cut a TIMESTAMP(6) to milliseconds. The lost digits cannot be restored.
+// If a job of those releases now began to keep all digits, a stored row would no longer match its
+// partner in a join, and an update would get another key than the row in the topic that it replaces.
+// A script with such a type is therefore also compiled to a second graph, which still cuts to
+// milliseconds. Those jobs continue with it.
 
 // HasMillisForm reports whether GraphFor may return a graph whose timestamps keep only milliseconds.
 func HasMillisForm(g *Graph) bool { return g != nil && g.compiled != nil && g.compiled.InMillis != nil }

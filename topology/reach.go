@@ -10,9 +10,12 @@ import "github.com/weirstream/weir/topology/internal/compile/reach"
 type Reach = reach.Reach
 
 // ReachOf returns the results in a topic that depend on missing records, or nil if none does.
-// missing has, by source, the latest time of such a record, or record.EndOfTime if that is unknown.
-// The records up to the time floor also count as missing, in each source that is not a table. floor
-// may be record.NoTime. It is for Weir's own packages.
+// missing maps a source to the latest time of a record that it has lost, or to record.EndOfTime if
+// that time is unknown. It is for Weir's own packages.
+//
+// A rebuild can be asked to start at a given time, and then leaves out earlier records on purpose.
+// floor is the last millisecond that it leaves out, or record.NoTime without such a request. The
+// records up to floor count as missing too, in each source that is not a table.
 func ReachOf(g *Graph, topic string, missing map[string]int64, floor int64) *Reach {
 	return reach.OfTopic(g.inner(), topic, missing, floor)
 }

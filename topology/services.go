@@ -6,11 +6,12 @@ import (
 	"github.com/weirstream/weir/internal/formats/stepname"
 )
 
-// Service is a service that a pipeline sends records to.
+// Service describes an external server to which an operator or a sink sends records.
 type Service struct {
-	// Name is that of the operator, or SINK.deliver.
+	// Name is the name of the operator, or the name of the sink followed by ".deliver".
 	Name string
-	// Call is true if barriers wait for the service's replies, and false for a sink's service.
+	// Call is true for the service of an operator, whose replies checkpoint barriers wait for. It is
+	// false for the service of a sink, which does not delay barriers.
 	Call bool
 	// Probe returns an error if the service is unreachable. It sends no records.
 	Probe func(context.Context) error
@@ -20,7 +21,8 @@ type Service struct {
 func (g *Graph) Services() (services []Service) {
 	inner := g.inner()
 	for i := range inner.Operators {
-		// A further output of an operator (Branch) has a node of its own, but is no second service.
+		// An operator with several outputs has an extra node (Branch) for each additional one. Those
+		// nodes are skipped, so that the operator's service is listed once.
 		if o := &inner.Operators[i]; o.Compiled.Probe != nil && !o.Branch {
 			services = append(services, Service{Name: o.Name, Call: true, Probe: o.Compiled.Probe})
 		}

@@ -16,13 +16,16 @@ import (
 
 // UnseenFields returns a message for each field that no record has had so far, in any plan of g in
 // this process. It covers the top-level JSON fields that expressions read, and the nested fields
-// that an operator drops or computes from their old values. A message begins with the path of the
-// operator or sink, contains a count of records that grows, and disappears once a record has the
-// field. For SQL, it also covers the members of a ROW, and has a message for each timestamp that gets
-// epoch seconds. Any goroutine may call UnseenFields.
+// that an operator drops or computes from their old values. For SQL, it also covers the members of
+// a ROW, and reports each timestamp field whose values look like seconds instead of milliseconds.
+//
+// A message begins with the path of the operator or sink. One about a missing field has the number
+// of records so far, so its text changes between calls. It is no longer returned once a record has
+// had the field. Any goroutine may call UnseenFields.
 func (g *Graph) UnseenFields() []string { return unseenFields(g.inner()) }
 
-// Warnings gives the SchemaProblems and UnseenFields of a graph, cheaply enough for each status. It is
+// Warnings gives the SchemaProblems and UnseenFields of a graph. Unlike those methods, it builds
+// the internal graph only once, so it is cheap enough for each request of the job's status. It is
 // for Weir's own packages.
 type Warnings struct{ graph func() *dag.Graph }
 
@@ -35,11 +38,11 @@ func (w *Warnings) List() []string {
 }
 
 // unseenFields collects the messages of UnseenFields from each place where a graph has expressions.
-// A script can have several graphs, of which the job runs one; see join_order.go. It asks all of
-// them.
+// A script can have several graphs, of which the job runs one; see join_order.go. The function asks
+// all of them, because those that do not run have seen no records, and so add no messages.
 func unseenFields(inner *dag.Graph) []string {
 	var messages []string
-	for _, other := range dag.OtherOrders(inner) { // only the graph that runs has seen records
+	for _, other := range dag.OtherOrders(inner) {
 		messages = append(messages, unseenFields(other)...)
 	}
 	if inner.InMillis != nil {

@@ -10,6 +10,11 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// Other packages look for two methods on the errors of this file. After an error whose
+// OperatorDecides is true, the job stops instead of starting another attempt (see
+// failure.NeedsIntervention). If the error also has Loss, the command line offers --accept-loss
+// with that value, as the way to continue.
+
 // ErrFenced says that another instance has taken the transaction over: this attempt is stale.
 var ErrFenced = errors.New("the transaction was taken over by a newer attempt")
 
@@ -44,7 +49,7 @@ type RecreatedError struct {
 	Old, New record.TopicID
 }
 
-// Error names both ids, and what the topic lacks.
+// Error names the old and the new topic ID, and says that the earlier results are lost.
 func (e *RecreatedError) Error() string {
 	return fmt.Sprintf("output topic %s was deleted and created again (its id was %s and is %s): "+
 		"its earlier results are lost, "+

@@ -96,6 +96,7 @@ func (s *sender) collect(now time.Time) (*wire.ProduceRequest, []sending, time.D
 		if p.sender != s {
 			continue
 		}
+		// Periods with the same turn belong to the same transaction, and a lower turn is older.
 		ready := p.queue.ready(now)
 		if ready == nil || ready.period.turn != oldest.turn {
 			continue
@@ -103,7 +104,7 @@ func (s *sender) collect(now time.Time) (*wire.ProduceRequest, []sending, time.D
 		size += batchFields + len(p.tp.Topic) + len(ready.data)
 		// The request is full. Its first batch is always taken, so that a large one is not stuck.
 		if size > w.requestRoom && len(sent) > 0 {
-			s.first = at // it begins the next request, so that each has its turn
+			s.first = at // begin the next request with this partition, so that none starves
 			break
 		}
 		b := p.queue.next(now)

@@ -22,11 +22,11 @@ import (
 const (
 	// maxFrame bounds a frame in bytes. Only a Deploy may have several; see parts.go.
 	maxFrame = 256 << 20
-	// maxQueue bounds the messages that wait to be written. A checkpoint makes a few.
+	// maxQueue bounds the messages that wait to be written. Each checkpoint adds only a few.
 	maxQueue = 4096
 )
 
-// Conn carries messages over a connection. Its creator calls Run, any goroutine Send.
+// Conn carries messages over a connection. Its creator calls Run. Any goroutine may call Send.
 type Conn struct {
 	conn net.Conn
 	// silence is the heartbeat timeout.
@@ -71,7 +71,8 @@ func (c *Conn) Run(ctx context.Context, handle func(Message) error) error {
 	g.Go(func() error { return c.write(both) })
 	g.Go(func() error { return c.read(both, handle) })
 	err := g.Wait()
-	// A context cancels its children one by one, so a sibling may have closed the other end first.
+	// A context cancels its children one by one. If the other end of the connection runs under ctx
+	// too, it may close before this end sees the cancellation, which is the real cause.
 	if errors.Is(err, errClosed) && ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
@@ -187,7 +188,7 @@ func (c *Conn) explain(ctx context.Context, err error) error {
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		return fmt.Errorf("%w for %v", ErrSilent, duration.Format(c.silence))
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, io.ErrClosedPipe),
-		errors.Is(err, syscall.EPIPE), errors.Is(err, syscall.ECONNRESET): // whichever call meets it first
+		errors.Is(err, syscall.EPIPE), errors.Is(err, syscall.ECONNRESET): // depends on which call notices
 		return errClosed
 	}
 	return err

@@ -25,7 +25,9 @@ func put(w io.Writer, m Message, limit int) error {
 	if m.Deploy == nil {
 		return putFrame(w, m, limit)
 	}
-	if inlineBytes(m.Deploy.States) <= limit { // encoding far more in vain would delay the heartbeat
+	// Try one frame only if the Deploy may fit. Encoding a huge one only to find it too large would
+	// delay the heartbeats, which this goroutine sends too.
+	if inlineBytes(m.Deploy.States) <= limit {
 		if err := putFrame(w, m, limit); !errors.Is(err, errFrameSize) {
 			return err
 		}
@@ -40,7 +42,7 @@ func put(w io.Writer, m Message, limit int) error {
 	return putFrame(w, Message{Deploy: &rest}, limit)
 }
 
-// inlineBytes returns the size of the inline snapshots in JSON.
+// inlineBytes returns the size in JSON of the state that the handles carry inline, and not in files.
 func inlineBytes(states []record.StateHandle) (size int) {
 	for i := range states {
 		size += base64.StdEncoding.EncodedLen(len(states[i].Inline))

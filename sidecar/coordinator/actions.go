@@ -59,12 +59,12 @@ func (c *Coordinator) async(ctx context.Context, f func() (barrier.Event, error)
 		if err != nil {
 			e = barrier.Failed{Cause: err}
 		}
-		_ = c.post(ctx, e) // where that fails the attempt has ended, and nobody listens
+		_ = c.post(ctx, e) // post fails only after the attempt has ended, when nothing needs the event
 		return nil
 	})
 }
 
-// trigger begins the record of a checkpoint's progress, and sends its barrier to all subtasks.
+// trigger adds a checkpoint to c.open, and sends its barrier to all subtasks.
 func (c *Coordinator) trigger(b record.Barrier) {
 	now := time.Now()
 	c.triggered, c.idle.triggered = b.Checkpoint, now
@@ -80,8 +80,8 @@ func (c *Coordinator) trigger(b record.Barrier) {
 //
 // It also decides whether the next barriers must be settled. A subtask asks for that while it holds
 // back results until a settled checkpoint. Such a barrier pauses the sources, so prepare resumes
-// them once no subtask asks any more. It also resumes them while a service is down, because no
-// pause can settle a barrier then.
+// them once no subtask asks any more. It also resumes them while a service is down, because the
+// records that wait for that service cannot finish, however long the sources pause.
 func (c *Coordinator) prepare(ctx context.Context, a barrier.Prepare) {
 	p := c.open[a.Checkpoint]
 	p.Identity = a.Identity
@@ -108,7 +108,8 @@ func (c *Coordinator) prepare(ctx context.Context, a barrier.Prepare) {
 const offsetsEvery = time.Second
 
 // showing orders the offset commits of checkpoints. The group keeps the offsets that were written
-// last, regardless of the order in which transactions commit.
+// last, regardless of the order in which transactions commit. Each checkpoint must therefore write
+// its offsets after the previous one has, or the group's offsets could go back.
 type showing struct {
 	before <-chan struct{} // closed once the previous checkpoint's offsets are written
 	done   chan<- struct{} // to be closed afterwards

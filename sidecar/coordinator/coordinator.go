@@ -46,12 +46,13 @@ type Coordinator struct {
 	// when it began.
 	shown   <-chan struct{}
 	shownAt time.Time
-	status  atomic.Pointer[Status]
-	last    Committed
-	idle    idleness
+	// status is the copy of the state that other goroutines read. last is the newest commit.
+	status atomic.Pointer[Status]
+	last   Committed
+	idle   idleness
 }
 
-// opened is a transaction whose timeout runs.
+// opened is an open transaction. The broker's timeout for it began at the time at.
 type opened struct {
 	checkpoint record.CheckpointID
 	identity   record.Identity
@@ -72,7 +73,8 @@ type progress struct {
 	since     time.Time
 	// final is true for the last checkpoint of the attempt.
 	final bool
-	// busy is true if a subtask has read records for it; shown if it publishes its offsets.
+	// busy is true if a subtask has read records since the previous barrier. shown is true if the
+	// checkpoint commits its offsets to the consumer group.
 	busy, shown bool
 	// asksToSettle is true if a subtask holds back results until a settled checkpoint. serviceDown
 	// is true if a subtask waits for a service that is unavailable.
@@ -95,7 +97,7 @@ type prepared struct {
 // that the subtask has seen.
 //
 // This type, replayed, awoke and pulsed embed a nil barrier.Event only to fit into the channel of
-// events. The method note keeps them from the core.
+// events. Coordinator.note handles them, so they never reach the core.
 type urgent struct {
 	barrier.Event
 	attempt record.Attempt
@@ -168,7 +170,8 @@ func (c *Coordinator) post(ctx context.Context, e barrier.Event) error {
 	}
 }
 
-// Run coordinates until a Stop has been carried out (nil), ctx ends, or the attempt must end, with the cause.
+// Run drives the checkpoints until the attempt ends. It returns nil once the last checkpoint that
+// Stop has asked for is committed. If ctx ends or the attempt fails, it returns the cause.
 func (c *Coordinator) Run(ctx context.Context) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -197,7 +200,9 @@ func (c *Coordinator) loop(ctx context.Context) error {
 		select {
 		case e = <-c.events:
 		case <-c.interval.C:
-			if c.soon { // reset only once, because each Reset would delay all later ticks
+			// The early first tick has come, so change to the regular interval. Resetting at every
+			// tick would make the ticks drift, because Reset counts from the moment of its call.
+			if c.soon {
 				c.interval.Reset(c.opts.Interval)
 				c.soon = false
 			}
@@ -286,7 +291,7 @@ func (c *Coordinator) note(e barrier.Event) barrier.Event {
 		return e.Acknowledged
 	case urgent:
 		if e.attempt != c.opts.Core.Attempt || e.seen < c.triggered {
-			return nil // the barrier that it asks for is in flight
+			return nil // the request is from an old attempt, or a newer barrier is on its way already
 		}
 		return barrier.IntervalElapsed{}
 	case awoke:
@@ -341,7 +346,8 @@ func (c *Coordinator) gather(e reported) {
 	p.acked = append(p.acked, e.Subtask)
 }
 
-// phase closes a phase of p and names the next.
+// phase reports to the observer how long the current phase of p has lasted, and begins the next one.
+// The parameters ended and next are their names.
 func (c *Coordinator) phase(p *progress, ended, next string) {
 	c.opts.Observer.Phase(p.Checkpoint, ended, time.Since(p.since))
 	p.phase, p.since = next, time.Now()

@@ -13,7 +13,8 @@ import (
 // checkpoint writes a manifest and a marker in each output partition, even an empty one.
 //
 // Skipping only withholds IntervalElapsed from the protocol core, so exactly-once does not depend on
-// it. The caller must limit Interval for operators whose clocks advance at barriers.
+// it. But some operators, such as one with a TTL by processing time, advance their clocks only at
+// barriers. The caller must keep Interval short enough for them; see topology.Graph.LimitBarrierGap.
 type Idle struct {
 	// Interval is the time between two checkpoints of an idle job. Zero disables skipping. The
 	// coordinator shortens it where transactions would otherwise come near their timeout.
@@ -73,8 +74,10 @@ type pulsed struct {
 	err   error
 }
 
-// idleInterval limits Idle.Interval. A transaction is opened as soon as its transactional ID is
-// free, so with n IDs it is open for n intervals. It must keep time for a real checkpoint after that.
+// idleInterval returns Idle.Interval, shortened so that the transactions of an idle job do not time
+// out. A transaction is opened as soon as its transactional ID is free, and the IDs take turns. With
+// n IDs, a transaction therefore stays open for n intervals. Some of its timeout (reserve) must be
+// left after that, in case records arrive and its checkpoint takes a while.
 func idleInterval(o *Options) time.Duration {
 	if o.Core.Slots == 0 || o.TransactionTimeout == 0 {
 		return o.Idle.Interval
@@ -91,7 +94,7 @@ func (i *idleness) isIdle() bool { return i.interval > 0 && i.quiet > i.awoke }
 // skips reports whether the checkpoint that is due now can be left out. That requires an idle job,
 // a successful last pulse, and a last barrier that is younger than the idle interval. skips also
 // keeps the pulses going. While no checkpoint is under way, it adds the skipped time to the idle
-// time of the open transactions.
+// time of the open transactions, which the status shows so that they are not taken for stuck.
 func (c *Coordinator) skips(ctx context.Context) bool {
 	if !c.idle.isIdle() || c.idle.interval <= c.opts.Interval {
 		return false
@@ -132,7 +135,8 @@ func (c *Coordinator) notePulse(e pulsed) {
 		return
 	}
 	p.retry.Reset()
-	// A checkpoint that is open or overdue must show as a growing age.
+	// The status reports confirmed, so that the old checkpoint of an idle job does not look stale. It
+	// must not advance while a checkpoint is open or overdue, or it would hide a stuck checkpoint.
 	if c.idle.isIdle() && len(c.open) == 0 && time.Since(c.idle.triggered) < c.idle.interval {
 		c.idle.confirmed = e.began
 	}

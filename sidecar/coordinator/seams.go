@@ -30,12 +30,13 @@ func (c *Complete) InFlightBytes() (n int64) {
 
 // Transactions opens and ends the transactions of a job. A slot is one transactional id of its pool.
 type Transactions interface {
-	// Open begins the next transaction of a slot: when it returns, every output partition belongs to it.
+	// Open begins the next transaction of a slot, and adds every output partition to it.
 	Open(ctx context.Context, slot int) (record.Identity, error)
 	// CommitOffsets adds the positions of a checkpoint to its open transaction as consumer group
 	// offsets, for monitoring. Without transactions, id is zero.
 	CommitOffsets(ctx context.Context, id record.Identity, positions []record.Position) error
-	// Commit writes the witness and commits, answering nil only when the commit is certain.
+	// Commit writes the commit record (witness) to the ledger, and commits the transaction. It returns
+	// nil only if the commit is certain.
 	Commit(ctx context.Context, p barrier.Permit, manifest record.Blob, c Complete) error
 	// Release ensures that the slot's last transaction has all its markers, so that the slot can be
 	// reused.
@@ -48,15 +49,20 @@ type Transactions interface {
 type Checkpoints interface {
 	// Prepare writes the manifest of c and returns when it is durable.
 	Prepare(ctx context.Context, c Complete) (record.Blob, error)
-	// Committed is told of each committed checkpoint in order, to collect older ones. It must not block for long.
+	// Committed is called for each committed checkpoint, in order, so that older ones can be deleted.
+	// It must not block for long.
 	Committed(n record.CheckpointID, manifest record.Blob)
 }
 
 // Subtasks are all subtasks of the job.
 type Subtasks interface {
+	// Begin starts the subtasks. first is the transaction to which they write until the first barrier.
 	Begin(first record.Identity)
-	// Resume is called when all have reported that they have replayed what was in flight; see task.Options.Paused.
+	// Resume lets paused sources read again. It is called once all subtasks have processed their
+	// restored in-flight records (see task.Options.Paused), and when a pause for a settled checkpoint
+	// ends (see Coordinator.prepare).
 	Resume()
+	// Trigger sends a barrier to all subtasks.
 	Trigger(b record.Barrier)
 }
 
@@ -72,7 +78,8 @@ type Options struct {
 	Core barrier.CoordinatorOptions
 	// Interval is the time between two triggers. The first one comes sooner.
 	Interval time.Duration
-	// TransactionTimeout is the broker's limit on an open transaction; 0 where there are none.
+	// TransactionTimeout is the broker's limit on an open transaction. It is 0 for a job without
+	// transactions.
 	TransactionTimeout time.Duration
 	Transactions       Transactions
 	Checkpoints        Checkpoints

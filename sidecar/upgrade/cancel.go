@@ -22,8 +22,8 @@ type Cancellation struct {
 	Request *checkpoint.Rollback `json:"-"`
 }
 
-// Cancel removes the job's rollback request. An attempt that has restored the savepoint already may
-// still commit.
+// Cancel removes the job's rollback request. It does not stop an attempt that has restored the
+// savepoint already. If that attempt commits a checkpoint, the rollback takes effect after all.
 func (j *Job) Cancel(ctx context.Context) (*Cancellation, error) {
 	request, err := j.Catalog.Rollback(ctx)
 	c := &Cancellation{Job: j.Settings.Job, Request: request, Damaged: errors.Is(err, checkpoint.ErrUnreadable)}
@@ -41,7 +41,8 @@ func (j *Job) Cancel(ctx context.Context) (*Cancellation, error) {
 		return nil, fmt.Errorf("the request is removed, but it is not known whether it took effect: %w", err)
 	}
 	c.Withdrawn = request.Pending(last, time.Now())
-	// Spent only says that the job has restored some savepoint since the request was made.
+	// request.Spent is true if the job has restored any savepoint since the request was made. The
+	// digest tells whether it was the requested one.
 	c.Restored = request.Spent(last) && last.Savepoint != nil && last.Savepoint.Digest == request.Digest
 	return c, nil
 }

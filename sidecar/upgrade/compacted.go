@@ -13,11 +13,14 @@ import (
 )
 
 // sampledOffsets limits the search for gaps in each partition of a topic that is not compacted now.
-// The log cleaner begins at the oldest records.
+// Kafka's log cleaner begins at the oldest records, so gaps from an earlier compaction are most
+// likely there.
 const sampledOffsets = 10_000
 
-// compactedStreams returns a risk for each stream whose replay would lack compacted records. Today's
-// cleanup.policy tells neither whether the cleaner has reached those offsets, nor whether it once did.
+// compactedStreams returns a risk for each stream whose replay would lack compacted records. It
+// searches the topic for gaps, because the current cleanup.policy does not answer that: the cleaner
+// of a compacted topic may not have reached those offsets yet, and another topic may have been
+// compacted in the past.
 func (j *Job) compactedStreams(ctx context.Context, replayed []Input) (risks []Risk, _ error) {
 	byTopic := map[string][]Input{}
 	for _, in := range replayed {
@@ -57,7 +60,8 @@ func hasLostRecords(ctx context.Context, client *scan.Client, topic string, repl
 		return false, err
 	}
 	const policy = "cleanup.policy"
-	configs, _ := client.Cluster.TopicSettings(ctx, []string{topic}, policy) // the sample needs no setting
+	// If the policy cannot be read, the topic counts as not compacted, and is still sampled.
+	configs, _ := client.Cluster.TopicSettings(ctx, []string{topic}, policy)
 	isCompacted := strings.Contains(configs[topic][policy], "compact")
 
 	spans := replayedSpans(t.Spans, replayed)

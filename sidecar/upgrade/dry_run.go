@@ -12,7 +12,9 @@ import (
 // Difference is what a rebuild would write to one topic.
 type Difference = ahead.Difference
 
-// Count replays the history in this process, and sets Differences or Uncounted. It writes only scratch files.
+// Count is the dry run of a rebuild. It replays the history in this process, and sets r.Differences
+// to what the rebuild would write. If it cannot replay here, it sets r.Uncounted to the reason. It
+// writes only scratch files.
 func (r *Rebuild) Count(ctx context.Context, progress Progress) error {
 	if err := r.CheckConsent(); err != nil {
 		return err
@@ -31,8 +33,8 @@ func (r *Rebuild) Count(ctx context.Context, progress Progress) error {
 	ctx = registry.ReadOnly(ctx)
 	s, err := r.runnable(ctx)
 	if err != nil {
-		// That this host cannot run the pipeline is no failure of the dry run, unless ctx has
-		// ended.
+		// This host cannot run the pipeline. The dry run reports that and does not fail, unless ctx
+		// has ended.
 		r.Uncounted = err.Error()
 		return context.Cause(ctx)
 	}

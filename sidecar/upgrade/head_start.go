@@ -22,22 +22,25 @@ import (
 // replays the history in its own process first, while the job goes on. The state of that replay is
 // the head start.
 //
-// The replay runs in rounds. Each round reads up to the job's latest checkpoint, and stores its
-// state in the checkpoint store. Once little input is left, the job takes that state over, and
-// replays only the rest. A pin keeps the job from deleting those files meanwhile.
+// The replay runs in rounds. Each round reads up to the job's latest checkpoint (the cut), and
+// stores its state in the checkpoint store. Once little input is left, the job takes that state
+// over, and replays only the rest. A pin, which is a note in the checkpoint store with an expiry
+// time, keeps the job from deleting those files meanwhile.
 
 const (
 	// The rounds end when at most fewOffsets are left. The job replays that many in about the time
 	// that another round would take the command.
 	fewOffsets = 50_000
-	// With a short history, whose records may be costly, the rounds go on until the rest is also at
-	// most 1/smallShare of the offsets replayed so far.
+	// If the history is short, fewOffsets can be most of it, and can still take the job long if its
+	// records are costly to process. So the rounds go on until the rest is also at most
+	// 1/smallShare of the offsets replayed so far.
 	smallShare = 10
 	// maxReusedLag is the most offsets by which the head start of an earlier command may be behind.
 	maxReusedLag = 10 * fewOffsets
 	// outagePatience is how long a failing request is repeated.
 	outagePatience = 2 * time.Minute
-	// pinLifetime is how long the files of a killed command stay. The command renews its pin after a third of it.
+	// pinLifetime is how long a pin lasts, and thus how long the files stay if the command is
+	// killed. A running command renews its pin after a third of that time.
 	pinLifetime = 15 * time.Minute
 	// pinLook is the time between two checks for a cancellation.
 	pinLook = 2 * time.Second
@@ -59,7 +62,8 @@ type headStart struct {
 	// releaseCut lets the job delete the checkpoint up to which the first round replays. It is nil
 	// unless that checkpoint is pinned.
 	releaseCut func()
-	// requested is true once a request may name the head start.
+	// requested is true once a request that uses the head start may have been stored. Close must
+	// then leave the pin in place.
 	requested bool
 	// lifetime ends when the rebuild is canceled or closed. It bounds the goroutines in background.
 	lifetime   context.Context
@@ -165,7 +169,7 @@ var errJobReplays = errors.New("the job has begun a replay of its own, or no lon
 
 // catchUp runs rounds until little input is left, or until they no longer get shorter. It also ends
 // if the job has changed to another revision. It returns errJobReplays if the job has begun a
-// replay itself.
+// replay itself, or no longer uses transactions, in which case its checkpoints have no Written.
 func (h *headStart) catchUp() error {
 	defer h.unpinCut()
 	for before := int64(math.MaxInt64); ; {
@@ -280,7 +284,8 @@ func (r *Rebuild) checkUnchanged(ctx context.Context, basis string) error {
 	return nil
 }
 
-// handOverHeadStart keeps the head start for as long as the request can begin.
+// handOverHeadStart extends the pin of the head start beyond the expiry of the request. The job
+// then finds the files whenever it begins the rebuild, even if this command has ended.
 func (r *Rebuild) handOverHeadStart(ctx context.Context) error {
 	if !r.request.HeadStart {
 		return nil
@@ -296,8 +301,9 @@ func (r *Rebuild) handOverHeadStart(ctx context.Context) error {
 	return head.Pin(ctx, r.request.Expires.Add(pinLifetime))
 }
 
-// KeepAhead continues the replay in the background, until the job takes it over or Close is called. It follows
-// Request. After an error, the job replays the rest. It calls the Progress of ReplayAhead from another goroutine.
+// KeepAhead continues the replay in the background, until the job takes it over or Close is called.
+// Call it after Request. After an error, the job replays the rest. It calls the Progress of
+// ReplayAhead from another goroutine.
 func (r *Rebuild) KeepAhead() {
 	h := r.head
 	if h == nil {
@@ -315,7 +321,8 @@ func (r *Rebuild) KeepAhead() {
 	})
 }
 
-// Close ends the replay in this process. Without a request, the job then removes the files from its store.
+// Close ends the replay in this process. Unless a request uses the head start, Close also releases
+// the pin, so that the job removes the files from its store.
 func (r *Rebuild) Close() {
 	h := r.head
 	if h == nil {
@@ -331,6 +338,6 @@ func (r *Rebuild) Close() {
 	if !h.requested {
 		ctx, cancel := context.WithTimeout(context.Background(), storeio.CleanupTimeout)
 		defer cancel()
-		_ = h.stored.Release(ctx) // the pin also expires
+		_ = h.stored.Release(ctx) // if this fails, the pin expires by itself
 	}
 }

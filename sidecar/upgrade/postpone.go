@@ -13,9 +13,10 @@ import (
 // failed after the job paused for it. It reports whether the job does write results. It changes
 // nothing once an instance has the new pipeline.
 //
-// The request stays, with its pause put off until the cluster switches to the new pipeline. So the
-// next command reuses the replay that this one has made, and a deployment that arrives after all
-// does not become an ordinary edit.
+// The request stays, with its pause put off until the cluster switches to the new pipeline. Keeping
+// it has two benefits. The next weir rebuild reuses the replay that this one has made. And if the
+// deployment arrives after all, it still starts the rebuild; without a request, the job would apply
+// the new pipeline to its old state as an ordinary edit.
 func (r *Rebuild) Postpone(ctx context.Context) (continues bool, _ error) {
 	j := r.job
 	s, _ := j.status(ctx)
@@ -35,6 +36,7 @@ func (r *Rebuild) Postpone(ctx context.Context) (continues bool, _ error) {
 			return false, err
 		}
 	}
+	// Without the job's status, it is unknown whether an instance runs that could end the pause.
 	if s == nil {
 		return false, nil
 	}
@@ -51,8 +53,9 @@ func (j *Job) postponePause(ctx context.Context, request *checkpoint.Rebuild) er
 	return j.replaceRequest(ctx, request)
 }
 
-// replaceRequest stores a request in place of any other. withdraw bars the revision of the former
-// request, which may be the same. So the new revision is allowed afterward.
+// replaceRequest stores a request in place of any other. withdraw removes the former request, and
+// forbids instances to start with that request's revision. The new request may have the same
+// revision, so allow lifts that ban afterward.
 func (j *Job) replaceRequest(ctx context.Context, request *checkpoint.Rebuild) error {
 	if _, err := j.withdraw(ctx); err != nil {
 		return err

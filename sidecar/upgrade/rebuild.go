@@ -53,26 +53,31 @@ type Rebuild struct {
 	Resumed bool `json:"resumed"`
 	// Unchanged is true if the job has the pipeline already.
 	Unchanged bool `json:"unchanged"`
-	// Upserts are corrected. Appends keep their records, and Added get all results of the replay.
+	// Upserts are the upsert topics that the rebuild corrects. Appends are the append topics, which
+	// keep their records. Added are the new topics, which get all results of the replay.
 	Upserts []string `json:"upsert_topics,omitempty"`
 	Appends []string `json:"append_topics,omitempty"`
 	Added   []string `json:"added_topics,omitempty"`
 	Risks   []Risk   `json:"risks,omitempty"`
-	// Decisions has an entry for each output. A kept one is in none of the lists above.
+	// Decisions has an entry for each output. An output whose query is kept is in none of the lists
+	// above.
 	Decisions []Decision `json:"decisions,omitempty"`
 	// StoredTables are the sources whose rows come from the job's state.
 	StoredTables []string `json:"stored_tables,omitempty"`
 	// Remedies are other rebuilds that correct outputs which this one cannot, the best one first.
 	Remedies []Remedy `json:"remedies,omitempty"`
-	// Remedy is the one among them that starts from a savepoint, or nil.
+	// Remedy is the entry of Remedies that starts from a savepoint, or nil.
 	Remedy *Remedy `json:"remedy,omitempty"`
 	// CanEdit is true if the rebuild would lose history, and weir upgrade accepts the pipeline as it is.
 	CanEdit bool `json:"can_edit,omitempty"`
-	// Unchecked is the first error that has left open whether a further remedy or an edit would work.
+	// Unchecked is the first error, such as a timeout, that kept the plan from checking a remedy or
+	// an edit. If it is set, Remedies and CanEdit may miss a way that would work.
 	Unchecked string `json:"remedies_unchecked_because,omitempty"`
-	// InJob says why the job replays the history itself, and writes no results meanwhile. It is usually empty.
+	// InJob says why the job replays the history itself, and writes no results meanwhile. It is
+	// empty in the usual case, in which the command replays beside the job; see head_start.go.
 	InJob string `json:"in_job_because,omitempty"`
-	// Differences is the result of a dry run. Uncounted says why that has none.
+	// Differences is the result of a dry run. If the dry run could not count the differences,
+	// Uncounted says why.
 	Differences []Difference `json:"differences,omitempty"`
 	Uncounted   string       `json:"uncounted_because,omitempty"`
 	// Corrected is set when the rebuild is complete.
@@ -152,8 +157,9 @@ func (r *Rebuild) awaitCoordinator(ctx context.Context) {
 	}
 }
 
-// countInstances keeps the last number if the job does not answer, or has no coordinator. A request
-// waits in the store until the job has one again.
+// countInstances updates r.instances. If the job does not answer, or has no coordinator, it keeps
+// the previous count. The rebuild can go on then, because its request waits in the store until the
+// job has a coordinator again.
 func (r *Rebuild) countInstances(ctx context.Context) {
 	if s, _ := r.job.status(ctx); s != nil {
 		r.instances = cmp.Or(len(members(s)), r.instances)
@@ -215,13 +221,15 @@ func (r *Rebuild) check(ctx context.Context, last *checkpoint.Manifest) (*repair
 	return plan, r.checkRelease(ctx, plan)
 }
 
-// rollingInstances is the least number with which the former pipeline still runs when the new one has a majority.
+// rollingInstances is the least number of instances at which, during a roll, one instance still has
+// the former pipeline when a majority has the new one. That instance can then carry out the pause.
 const rollingInstances = 3
 
 // PausesBeforeRoll reports whether the results stop from Request until the instances have the new pipeline.
 func (r *Rebuild) PausesBeforeRoll() bool { return r.mustPause && !r.request.AtHandover }
 
-// PausesInRoll reports whether the former pipeline must still run when most instances have the new one.
+// PausesInRoll reports whether the pause takes place during the roll, when the cluster switches to
+// the new pipeline. An instance must still run the former pipeline at that time.
 func (r *Rebuild) PausesInRoll() bool { return r.request.AtHandover }
 
 // startFrom verifies a savepoint, and puts it into the request.
@@ -299,7 +307,9 @@ func (r *Rebuild) AwaitPause(ctx context.Context, progress Progress) error {
 	return offerNoPause(ctx, context.Cause(ctx))
 }
 
-// offerNoPause adds a way out to err if the time is up. An interruption is no reason to risk records.
+// offerNoPause wraps err in a NoPauseError if the wait has timed out. That error suggests a rebuild
+// without the pause, which may lose records. If the user has only interrupted the command, err is
+// returned without that risky advice.
 func offerNoPause(ctx context.Context, err error) error {
 	if !errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return err
@@ -373,8 +383,9 @@ func (j *Job) CancelRebuild(ctx context.Context) (*RebuildCancellation, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the request is removed, but it is not known how far the rebuild was: %w", err)
 	}
-	// Without a former checkpoint to return to, the job stays with its revision. withdraw may have
-	// barred just that one.
+	// If the job has no checkpoint from before a replay to return to, it stays with the revision of
+	// its last checkpoint. withdraw may have barred exactly that revision, so lift the bar, or the
+	// job could not restart.
 	if last.Written != nil && last.Repair.Former().Name == "" {
 		if err := j.allow(ctx, last.Written.Revision); err != nil {
 			return nil, err
@@ -428,8 +439,9 @@ func (j *Job) readmit(ctx context.Context, barred string) error {
 	return j.allow(ctx, barred)
 }
 
-// lastAfterCancel returns the last checkpoint. If that ends a replay, an attempt may have begun the corrections
-// before the request was removed. Only the next checkpoint tells, so it waits a while for one.
+// lastAfterCancel returns the last checkpoint. If that checkpoint is the end of a replay, the job
+// may already have begun the corrections before the request was removed. Only the next checkpoint
+// shows whether it has, so lastAfterCancel waits a while for one.
 func (j *Job) lastAfterCancel(ctx context.Context) (*checkpoint.Manifest, error) {
 	first, err := j.lastCommitted(ctx)
 	// Only the last checkpoint of a rebuild's replay leaves that doubt.
@@ -447,7 +459,8 @@ func (j *Job) lastAfterCancel(ctx context.Context) (*checkpoint.Manifest, error)
 	return first, context.Cause(ctx)
 }
 
-// noRebuild fails while a rebuild request is pending. Its replay may outlast the expiry.
+// noRebuild fails while a rebuild request is pending. It also fails while the job replays for that
+// request, because a replay goes on after the request has expired.
 func (j *Job) noRebuild(ctx context.Context, last *checkpoint.Manifest) error {
 	orders, err := repair.ReadOrders(ctx, j.Catalog, "")
 	replays := orders.Request.Caused(last.Repair) && last.Repair.In(checkpoint.Replaying)

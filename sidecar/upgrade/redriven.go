@@ -12,8 +12,9 @@ import (
 )
 
 // A redrive appends a copy of a dead letter to the input topic. A replay with a corrected pipeline
-// may accept the original, so it leaves the copy out. But if the job has not read that copy yet, it
-// reads it after the replay, and counts the record twice. This file looks for such copies.
+// may accept the original record, so the replay leaves the copy out. But if the job has not read
+// that copy yet, the copy lies beyond the end of the replay. The job then reads it afterwards, and
+// counts the record twice. This file looks for such copies.
 
 var errRedriven = errors.New("the record is a redriven copy")
 

@@ -13,12 +13,13 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/state/repair"
 )
 
-// A refused repair should not leave the user with only a consent that loses data. So the command looks
-// for other rebuilds that correct the same outputs. It plans each one as if the user had asked for it,
-// and offers only those that pass. All of this only reads.
+// When a repair is refused, the user should have a better choice than to accept a loss of data with
+// --accept. So the command looks for other rebuilds, called remedies, that correct the same
+// outputs. It plans each one in a trial, as if the user had asked for it, and offers only those
+// that are not refused. None of this changes anything.
 //
-// A trial can also fail without a verdict, as when a broker is down. The refusal then says so, because
-// the user would otherwise conclude that no safe way exists.
+// A trial can also fail without showing whether the remedy is possible, as when a broker is down.
+// The refusal then says so, because the user would otherwise conclude that no safe way exists.
 
 // removableError is a refusal that the user can overcome without a loss, for example with an ACL.
 type removableError struct{ *RefusedError }
@@ -42,12 +43,14 @@ type Remedy struct {
 	// Savepoint is the value of --from, or empty. Taken is the time of that savepoint.
 	Savepoint string    `json:"savepoint,omitempty"`
 	Taken     time.Time `json:"taken,omitzero"`
-	// Topics are those outputs. Also is the value of --also.
+	// Topics are the outputs that the remedy corrects. Also is the value of --also, which names the
+	// outputs to correct although their queries are unchanged.
 	Topics []string `json:"topics"`
 	Also   []string `json:"also,omitempty"`
 	// Appended are those of Topics that have no key to overwrite. Only their later results are corrected.
 	Appended []string `json:"appended,omitempty"`
-	// BeforeEdit is false if the savepoint has the running query, so that earlier wrong results stay.
+	// BeforeEdit is true if the savepoint is from before the last edit of each topic's query.
+	// Otherwise the savepoint already includes results of the faulty query, and those stay wrong.
 	BeforeEdit bool `json:"before_edit"`
 	// Horizon is the latest horizon of the topics, or zero.
 	Horizon time.Time `json:"horizon,omitzero"`
@@ -60,8 +63,10 @@ type Remedy struct {
 // rebuild, or an ordinary edit. refusal is the error of planning it, or nil.
 func (r *Rebuild) findSafeWays(ctx context.Context, last *checkpoint.Manifest, refusal error) {
 	_, needsConsent := errors.AsType[*consentError](refusal)
-	// The search needs the selection of queries. A refusal has alternatives only if consent would
-	// overcome it, or if the rebuild starts from a savepoint, which a remedy can replace.
+	// r.selection, which tells the queries that the rebuild keeps, is nil if planning has failed
+	// before that point, and the search cannot do without it. A refusal has alternatives only if
+	// consent would overcome it, or if the rebuild starts from a savepoint, which a remedy can
+	// replace.
 	if r.selection == nil || refusal != nil && !needsConsent && r.saved == nil {
 		return
 	}
@@ -77,6 +82,9 @@ func (r *Rebuild) findSafeWays(ctx context.Context, last *checkpoint.Manifest, r
 	}
 	slices.SortStableFunc(r.Remedies, func(a, b Remedy) int { return len(a.Consents) - len(b.Consents) })
 
+	// An ordinary edit keeps the state, so it is an alternative if the rebuild is refused or would
+	// lose history. repair.Unfinished is no such loss: it concerns results that are not written
+	// yet.
 	losesHistory := func(consent string) bool { return losesData(consent) && consent != repair.Unfinished }
 	if refusal != nil || slices.ContainsFunc(missing, losesHistory) {
 		r.CanEdit = r.canEdit(ctx, last)
@@ -104,8 +112,9 @@ func (r *Rebuild) corrects(topic string) bool {
 }
 
 // fromEmptyState returns a rebuild without a savepoint for the outputs that r leaves wrong, or nil.
-// After a fix by an ordinary edit, no query is changed, and only --also corrects the windows whose
-// older input is gone.
+// Suppose that the user has already deployed the fix as an ordinary edit. A rebuild then sees no
+// changed query, and would keep all outputs. The remedy names them with --also, which can correct
+// windows even if the input of older windows is gone.
 func (r *Rebuild) fromEmptyState(ctx context.Context, last *checkpoint.Manifest, refused bool) *Remedy {
 	isUnwanted := func(topic string) bool { return slices.Contains(r.selection.Keep, topic) }
 	topics := slices.DeleteFunc(r.uncorrected(refused), isUnwanted)
@@ -143,7 +152,8 @@ func (r *Rebuild) try(ctx context.Context, last *checkpoint.Manifest, remedy Rem
 	switch {
 	case len(corrected) == 0:
 		return nil
-	case len(corrected) < len(remedy.Topics): // the others need not be named, and may then need no consent
+	// Try again without the topics that stay wrong, because they may be all that needs a consent.
+	case len(corrected) < len(remedy.Topics):
 		remedy.Topics = corrected
 		return r.try(ctx, last, remedy, from)
 	}

@@ -39,8 +39,8 @@ type Output struct {
 	Offsets *int64 `json:"offsets,omitempty"`
 	// Rewritten is false if the old pipeline does not write the topic, or if Kept is true.
 	Rewritten bool `json:"rewritten"`
-	// Kept is true if the query is unchanged, and keeps its state and rows. NotKept says why such a
-	// query is rolled back too.
+	// Kept is true if the query is unchanged, and keeps its state and rows. If an unchanged query
+	// must be rolled back nevertheless, NotKept says why.
 	Kept    bool   `json:"kept,omitempty"`
 	NotKept string `json:"not_kept_because,omitempty"`
 	// Corrected is true if the topic gets only the rows that differ. Uncorrected tells why wrong rows may
@@ -55,7 +55,7 @@ type Output struct {
 
 // inputsBetween returns the input that the pipeline g reads again if the job goes back from its
 // current positions to the saved ones. A partition that the savepoint does not know is read from
-// offset 0. Positions that g does not continue are left out.
+// offset 0. A position is left out if no source of g would resume from it.
 func inputsBetween(g *topology.Graph, saved, now []record.Position) []Input {
 	list := []Input{}
 	for _, p := range saved {
@@ -152,7 +152,8 @@ func (j *Job) outputsSince(ctx context.Context, u *checkpoint.Upgrade, last *che
 		o.Delivered = slices.ContainsFunc(j.Settings.Graph.Delivering(),
 			func(s *topology.SinkNode) bool { return s.Topic == topic })
 		before, known := u.Written[topic]
-		// The growth is unknown unless both sums exist, and the topic has not become shorter.
+		// before and end are the sums of the topic's last stable offsets, at the upgrade and now.
+		// The growth is unknown if either is missing, or if the topic has become shorter.
 		if end, written := now[topic]; known && written && end >= before {
 			grown := end - before
 			o.Offsets = &grown

@@ -22,7 +22,9 @@ import (
 // queries of some topics; see topology.ReplayExceptionsWithout.
 type Exceptions func(without []string) []topology.Exception
 
-// selectQueries sets r.selection, and returns the checkpoint that the rebuild would follow.
+// selectQueries sets r.selection to the queries that the rebuild could keep. It returns the
+// checkpoint that the rebuild is planned from. That is last, unless last was taken in the replay of
+// an earlier rebuild that can be abandoned. Then it is the checkpoint from before that replay.
 func (r *Rebuild) selectQueries(ctx context.Context, last *checkpoint.Manifest) (*checkpoint.Manifest, error) {
 	j := r.job
 	former, err := restore.BeforeReplay(ctx, j.Catalog, last)
@@ -38,8 +40,9 @@ func (r *Rebuild) selectQueries(ctx context.Context, last *checkpoint.Manifest) 
 	})
 }
 
-// selectAndCheck is the first check of a rebuild. It leaves as many unchanged queries alone as can be
-// kept, and replays the others.
+// selectAndCheck chooses the queries to keep, and returns the plan of the rebuild. It starts with
+// all unchanged queries that could be kept. If keeping a query makes the plan fail, or needs a
+// consent that the user has not given, it plans again with that query replayed.
 func (r *Rebuild) selectAndCheck(ctx context.Context, last *checkpoint.Manifest) (*repair.Rebuild, error) {
 	former, err := r.selectQueries(ctx, last)
 	if err != nil {
@@ -63,7 +66,9 @@ func (r *Rebuild) selectAndCheck(ctx context.Context, last *checkpoint.Manifest)
 	}
 }
 
-// obstacleToPause returns why the pause that a kept query needs would take consent, or "".
+// obstacleToPause returns a reason to keep no query, or "". A kept query continues where the former
+// pipeline stops, so the job must pause first. The obstacles are two risks that the user has not
+// accepted: the job cannot pause, or a temporal join shares its table with another stream.
 func (r *Rebuild) obstacleToPause(plan *repair.Rebuild) string {
 	for _, risk := range r.inputRisks(plan) {
 		switch {
@@ -77,8 +82,8 @@ func (r *Rebuild) obstacleToPause(plan *repair.Rebuild) string {
 	return ""
 }
 
-// checkInput fails if Kafka has deleted input that a replay from the savepoint needs. It adds a risk
-// to the plan for compacted input that no decision allows for.
+// checkInput fails if Kafka has deleted input that a replay from the savepoint needs. It also adds
+// a risk to the plan for a stream whose topic is compacted, because the replay may lack records.
 func (r *Rebuild) checkInput(ctx context.Context, last *checkpoint.Manifest, plan *repair.Rebuild) error {
 	var starts []record.Position
 	if r.saved != nil {
@@ -92,7 +97,9 @@ func (r *Rebuild) checkInput(ctx context.Context, last *checkpoint.Manifest, pla
 		return &RefusedError{err.Error() + "; choose a later savepoint"}
 	}
 
-	// The decisions already assume that any record of such a source may be missing.
+	// plan.Scope has decided which outputs can be corrected with incomplete input. EndOfTime there
+	// means that it already assumes that any record of the source may be missing, so compaction
+	// adds no risk.
 	inputs = slices.DeleteFunc(inputs, func(in Input) bool {
 		return plan.Scope != nil && plan.Scope.Missing[subscription.SourceOf(in.Source)] == record.EndOfTime
 	})
@@ -115,15 +122,16 @@ func (j *Job) replayedInputs(ctx context.Context, from, to []record.Position, ke
 	return inputs, nil
 }
 
-// KeepsAll reports whether the rebuild corrects no output.
+// KeepsAll reports whether the rebuild keeps the query of every sink, and so corrects no output. It
+// does not use r.Decisions, because that list also has the dead-letter topics.
 func (r *Rebuild) KeepsAll() bool {
-	scope := r.request.Scope // unlike r.Decisions, it has no topics of dead letters
+	scope := r.request.Scope
 	isReplayed := func(d checkpoint.Decision) bool { return d.Treatment != checkpoint.Kept }
 	return scope != nil && len(scope.Decisions) > 0 && !slices.ContainsFunc(scope.Decisions, isReplayed)
 }
 
-// checkEffect refuses a rebuild that keeps all outputs and has the running pipeline. It would only
-// pause the job and displace a savepoint.
+// checkEffect refuses a rebuild that corrects no output and does not change the pipeline. It would
+// only pause the job, and add an automatic savepoint that may push an older one out of retention.
 func (r *Rebuild) checkEffect() error {
 	const refusal = "nothing is changed, because part of the input is gone, and this rebuild cannot correct any output"
 	switch {

@@ -9,8 +9,9 @@ import (
 	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
-// awaitViews waits until no instance is loading a declared view. The roll is complete by then, so the
-// end of ctx only causes a warning.
+// awaitViews waits until no instance is loading a declared view, which is a view that is loaded at
+// the start and not at its first read. The caller has waited for the roll to complete, so the end
+// of ctx only causes a warning.
 func (j *Job) awaitViews(ctx context.Context, progress Progress) {
 	s, err := j.status(ctx)
 	if err != nil {
@@ -31,6 +32,8 @@ func (j *Job) awaitViews(ctx context.Context, progress Progress) {
 			progress("warning: the wait for the views has ended early: " + pending)
 			return
 		}
+		// A status without members, as during an election, does not cover the job. The previous
+		// status then stays in use.
 		if next, err := j.status(ctx); err == nil && len(members(next)) > 0 {
 			s = next
 		}
@@ -41,7 +44,8 @@ func (j *Job) awaitViews(ctx context.Context, progress Progress) {
 	}
 }
 
-// reportWait is the time within which a new member sends its status. One without http.listen has no views.
+// reportWait is how long to wait for a new member to report its views. The wait needs a limit,
+// because a member without http.listen has no views and never reports any.
 const reportWait = 5 * time.Second
 
 // loadingView describes a declared view that will soon be readable, or returns "".

@@ -22,8 +22,8 @@ const pollInterval = 200 * time.Millisecond
 // members returns the instances of a job, the coordinator first. It returns none if the instance
 // that reported s does not know which pipeline the job runs.
 func members(s *admin.Status) []admin.Member {
-	// A cluster lists its members. A single instance is its own only member, once it knows its
-	// revision.
+	// Peers is set in a cluster, whose status lists the members. A single instance is its own only
+	// member, but not while it is starting and has no revision yet: s.Members is empty then.
 	if s.Peers != nil || s.State == admin.Starting && s.Revision == "" {
 		return s.Members
 	}
@@ -98,8 +98,8 @@ type goal struct {
 	instances int
 }
 
-// has reports whether an instance has the release. An instance of the first release reports no
-// version, and never has it.
+// has reports whether the instance m runs g.release. The first published version of Weir reports no
+// version, so an instance that runs it never counts.
 func (g goal) has(m admin.Member) bool {
 	return m.Version != "" && g.release.Matches(m.Revision, m.Version)
 }
@@ -131,6 +131,7 @@ func (g goal) missing(s *admin.Status) string {
 		return count + "; waiting for the others to connect"
 	case s.State != admin.Running:
 		return count + "; " + stateOf(s)
+	// The roll is complete only when the current attempt has committed a checkpoint of its own.
 	case c == nil || c.Restored:
 		return count + "; waiting for a checkpoint"
 	}
@@ -140,9 +141,9 @@ func (g goal) missing(s *admin.Status) string {
 // Progress receives a line of text whenever the state of a roll changes.
 type Progress func(string)
 
-// await polls until the roll has reached the goal g, and returns the last committed checkpoint. The
-// callback adds a further condition: it describes what is still missing, or returns "". Addresses
-// that do not answer are no error, because a roll restarts every instance.
+// await polls until the roll has reached the goal g, and returns the ID of the last committed
+// checkpoint. The parameter named also is a further condition: it describes what is still missing,
+// or returns "". Addresses that do not answer are no error, because a roll restarts every instance.
 func (j *Job) await(
 	ctx context.Context, g goal, also func(context.Context) (missing string, err error), progress Progress,
 ) (int64, error) {

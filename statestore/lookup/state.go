@@ -67,8 +67,10 @@ func (c *Cache) Open(o Operator, handles []record.StateHandle) (*State, error) {
 	return s, nil
 }
 
-// add adds the files of one subtask. It lists the snapshot files from the oldest to the newest: the
-// deltas, then the ranges of journal files, then the changes inside the handle.
+// add adds the files of one subtask. It lists the snapshot files from the oldest to the newest. The
+// deltas come first, and then the tail: the newest changes, which are too few for a file of their
+// own. Their older parts are ranges of journal files, which all stores of a job share. The newest
+// part may be inside the handle itself (Inline).
 func (s *State) add(h record.StateHandle) {
 	for _, blob := range h.Blobs {
 		s.uses[blob.Name] = s.cache.retain(blob.Name)
@@ -108,15 +110,16 @@ func (s *State) newSnapshotFile(blob record.Blob, tail span) *snapshotFile {
 	return &snapshotFile{cache: s.cache, operator: s.operator, blob: blob, tail: tail, pages: newLazy[pageList]()}
 }
 
-// addInline adds a snapshot file that is stored inside a handle. tail is as in snapshotFile.
+// addInline adds a snapshot file that is stored inside a handle. tail is the range of content that
+// holds a part of the tail, or zero if content is a whole snapshot.
 func (s *State) addInline(content []byte, tail span) {
 	f := s.newSnapshotFile(record.Blob{}, tail)
 	f.inline = content
 	s.snapshots, s.releases = append(s.snapshots, f), append(s.releases, f.close)
 }
 
-// addSnapshotFile adds a stored snapshot file, or the range tail of a journal file. States that
-// pass the same key share its indexes.
+// addSnapshotFile adds a stored snapshot file, or the range of a journal file that the parameter
+// tail gives. States that pass the same key share its indexes.
 func (s *State) addSnapshotFile(key string, blob record.Blob, tail span) {
 	f := s.cache.snapshots.acquire(key, func() *snapshotFile { return s.newSnapshotFile(blob, tail) })
 	s.snapshots = append(s.snapshots, f)

@@ -64,7 +64,9 @@ func NewWithPins(o *pebble.Options, files Files, pins *Pins) *Reader {
 	o.AddEventListener(pebble.EventListener{
 		TableDeleted: func(info pebble.TableDeleteInfo) { r.forget(uint64(info.FileNum)) },
 	})
-	o.Experimental.DisableIngestAsFlushable = func() bool { return true } // such a table is in no level yet
+	// Pebble could otherwise queue an ingested SSTable with its memtables. It would then be in no level
+	// until the next flush, and Get would miss its keys.
+	o.Experimental.DisableIngestAsFlushable = func() bool { return true }
 	return r
 }
 
@@ -166,8 +168,9 @@ func (r *Reader) getFrom(info *pebble.SSTableInfo, keys []Key, s *search) error 
 	return fmt.Errorf("SSTable %s: %w", t.name(), err)
 }
 
-// table returns the entry for an SSTable's file. The entry is registered before the file is opened,
-// so either the deletion listener finds it or the open fails.
+// table returns the entry for an SSTable's file. It registers the entry before the file is opened, so
+// that a deleted file never stays open: if Pebble deletes the file later, the listener finds the entry
+// and closes it, and if Pebble has deleted it already, the open fails.
 func (r *Reader) table(info *pebble.SSTableInfo) *table {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -22,7 +22,8 @@ type search struct {
 	at      place // of entries
 	// buffers provides the memory for data blocks, which keeps them out of the block cache.
 	buffers *block.BufferPool
-	// largest is the stored size of the largest block that buffers has taken.
+	// largest is the stored size of the largest block that buffers has held. If that is large, close
+	// frees the buffers instead of keeping them for the next search.
 	largest uint64
 }
 
@@ -48,7 +49,7 @@ func newSearch(r *Reader, found func(Key, []byte) error) *search {
 	return s
 }
 
-// prefetchAhead is the number of keys whose lines of a filter are loaded together.
+// prefetchAhead is the number of keys whose bits of a filter are loaded into the CPU cache together.
 const prefetchAhead = 32
 
 // through searches t for the keys that no newer SSTable has answered.

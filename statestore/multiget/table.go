@@ -78,7 +78,8 @@ func (t *table) readLayout(from *readable) error {
 	return nil
 }
 
-// blockWorth is the cost of searching one data block, expressed in bytes of filter read.
+// blockWorth is the number of bytes of a filter that cost as much to read as one data block costs to
+// search.
 const blockWorth = 32 << 10
 
 // heldFilter is a filter that is valid until its block is released.

@@ -10,10 +10,10 @@ import (
 )
 
 // When the state exceeds the cache, reading one key at a time from disk is slow. So before the
-// operator processes some records, it lets the store load their entries together, which the store
-// calls Warm. A count_distinct(user) by shop also reads an entry for each pair of shop and user.
-// This file computes those keys in advance too, but only while the store reports frequent cache
-// misses.
+// operator processes some records, it lets the store load their entries together. The methods that
+// do this prefetch are named Warm. A count_distinct(user) by shop also reads an entry for each pair
+// of shop and user. This file computes those keys in advance too, but only while the store reports
+// frequent cache misses.
 
 // upcoming collects the keys under which the distinct fields will look up the values of the next
 // records. arguments evaluates the argument of each distinct field, in the order of fold.seen.
@@ -36,8 +36,8 @@ func (f *fold) newUpcoming(all accumulate.Columns) *upcoming {
 	return &upcoming{accumulate.NewArguments(columns, f.ctx.Frame, nil), make([]tables.Keys, len(columns))}
 }
 
-// Ahead implements step.Ahead. It prefetches the state for the first records, and returns their
-// number.
+// Ahead implements step.Ahead. It prefetches the state for a prefix of records, and returns the
+// length of that prefix.
 func (f *fold) Ahead(records []record.Record) int {
 	n := f.table.Warm(records, f.ctx.Group)
 	if f.upcoming != nil && tables.Fetching(f.table) {
@@ -81,6 +81,8 @@ func (f *fold) noteDistinct(r *record.Record) (err error) {
 			return err
 		}
 		if f.layout.Shared {
+			// One list takes the keys of all fields here. Add would drop keys once the list is
+			// full, while AddOrWarm prefetches the list and goes on.
 			u.keys[0].AddOrWarm(f.seen[0].store, f.ctx.Group(r), f.scratch.key)
 			shared = v
 		} else {

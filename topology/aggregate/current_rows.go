@@ -19,9 +19,9 @@ import (
 // edit removes HAVING, the sink lacks the rows that were filtered out. The restore then sets a
 // timer for each key, and resend emits the row.
 
-// KeysTable returns the table whose entries CurrentRows turns into rows, which is ValuesTable. It
-// returns "" if a result has a formula, such as sum(a) / count(), because a Layout describes only
-// the calls and cannot compute that row. It is for Weir's compiler.
+// KeysTable implements stage.RowHolder. It returns the table whose entries CurrentRows turns into
+// rows, which is the one with an entry for each key. It returns "" if a result has a formula, such
+// as sum(a) / count(), because a Layout describes only the calls and cannot compute that row.
 func (l *Layout) KeysTable() string {
 	if slices.ContainsFunc(l.Fields, func(f Field) bool { return f.UsedBy != "" }) {
 		return ""
@@ -29,7 +29,7 @@ func (l *Layout) KeysTable() string {
 	return valuesTable
 }
 
-// CurrentRows returns the result of each key that has not expired. It is for Weir's compiler.
+// CurrentRows implements stage.RowHolder. It returns the result of each key that has not expired.
 func (l *Layout) CurrentRows(entries keyed.Entries, results keyed.Values, _ int) keyed.Entries {
 	return l.currentRows(entries, results, nil)
 }
@@ -69,7 +69,8 @@ func (e noRowError) Error() string {
 		"change that field so that it cannot fail, or use weir rebuild", e.key, e.cause)
 }
 
-// OperatorDecides marks an error that a restart would repeat.
+// OperatorDecides marks an error that a restart would repeat, so that an administrator must act.
+// Package failure, in sidecar, tests for this method, and fails the job instead of restarting it.
 func (noRowError) OperatorDecides() bool { return true }
 
 // currentRows turns the stored entries of an aggregate into the entries of a table of its results.

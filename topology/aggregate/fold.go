@@ -134,7 +134,8 @@ func (f *fold) Apply(b *record.Batch, r *record.Record) (bool, error) {
 		return false, f.addAndHold(b, group, r, entry)
 	}
 	result, err := f.add(b, group, r, entry)
-	if result == nil { // a dead letter needs the value of the record
+	// Without a row, r.Value stays as it is, because after an error the dead letter needs it.
+	if result == nil {
 		return false, err
 	}
 	r.Value = result
@@ -177,7 +178,8 @@ func (f *fold) get(group record.KeyGroup, key []byte) (entry []byte, found bool,
 }
 
 // upsert returns the entry of a key for a change in place, and creates it if it is absent. A new
-// entry is stored with f.room spare bytes, so it is valid only after the caller has called store.
+// entry is created with f.room spare bytes at its end. The caller must call store, which replaces
+// it by an entry of the right size; until then the table holds a malformed entry.
 func (f *fold) upsert(group record.KeyGroup, key []byte) (entry []byte, found bool, err error) {
 	size := f.emptySize()
 	f.stored, found, err = f.table.Upsert(group, key, size+f.room)
@@ -217,8 +219,8 @@ func (f *fold) emptied(entry []byte) []byte {
 }
 
 // add adds the arguments that read has evaluated to the entry of r's key. It returns the row to
-// emit, or nil with emit: on_checkpoint. If only the computation of the row fails, the record stays
-// counted.
+// emit, or nil with emit: on_checkpoint (Layout.Time), where the barrier emits the row. If only the
+// computation of the row fails, the record stays counted.
 func (f *fold) add(b *record.Batch, group record.KeyGroup, r *record.Record, entry []byte) ([]byte, error) {
 	if f.onlyCounts {
 		return countOne(b, entry[f.header.size:]), nil
@@ -231,7 +233,7 @@ func (f *fold) add(b *record.Batch, group record.KeyGroup, r *record.Record, ent
 
 // accumulate adds f.args to the entry of r's key, and stores it. It first checks that no sum would
 // overflow (Admit), so that such a record changes nothing. The entry is stored even then, because a
-// new one is not valid before that.
+// new one still has the spare bytes from upsert.
 func (f *fold) accumulate(group record.KeyGroup, r *record.Record, entry []byte) error {
 	acc := entry[f.header.size:]
 	err := f.accumulators.Admit(acc, f.args)

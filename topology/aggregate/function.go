@@ -58,6 +58,7 @@ const countSize = 8
 // counts reports whether the accumulator is only a count.
 func (f Function) counts() bool { return f == Count || f == CountDistinct }
 
-// isSummary reports whether the accumulator is more than a count, a total or one of the arguments.
-// It relies on the order of the constants in package accumulate.
+// isSummary reports whether the accumulator has a format of its own, such as a sketch or a list,
+// and is not just a count, a sum or one of the input values. It relies on the order of the
+// constants in package accumulate.
 func (f Function) isSummary() bool { return f >= ApproxDistinct }

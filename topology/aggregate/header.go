@@ -15,9 +15,9 @@ type header struct {
 	// useSize is the size of the times for the TTL, and size is that of the whole header.
 	useSize, size int
 	// hasTime is true with emit: on_checkpoint, where the header has the timestamp for the key's
-	// next row. With tracksPending, it ends with a byte that tells whether that row has yet to be
-	// emitted. A key that expires by event time before the next barrier must then emit the row
-	// first.
+	// next row. tracksPending is true if the header also ends with a byte that tells whether that
+	// row has yet to be emitted. A key can expire by event time before the next barrier, and must
+	// then emit its pending row first. Only form 3 has that byte.
 	hasTime, tracksPending bool
 }
 
@@ -55,7 +55,8 @@ func (h *header) setTimestamp(entry []byte, timestamp int64) {
 	binary.BigEndian.PutUint64(entry[h.useSize:], uint64(timestamp))
 }
 
-// noteRecord notes a record whose row waits for the next checkpoint.
+// noteRecord stores the timestamp of a record whose result is emitted only at the next checkpoint.
+// With tracksPending, it also marks the key's row as pending.
 func (h *header) noteRecord(entry []byte, timestamp int64) {
 	h.setTimestamp(entry, timestamp)
 	if h.tracksPending {

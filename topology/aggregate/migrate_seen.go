@@ -10,17 +10,21 @@ import (
 
 // An edit can move the values that a distinct field has seen; seen.go describes the two ways to
 // store them. If two such fields gain a TTL, their shared table is split into one for each field.
-// If they lose it, their tables become one. The entries of one value then arrive at different
-// times, so a union collects them, and finish emits the result.
+// If they lose it, their tables become one. Each stored value has bits, one for each field of its
+// table, which tell the fields that have seen it. When tables become one, the entries for the same
+// value come from different tables at different times. The type union collects them and combines
+// their bits, and finish emits the result.
+//
+// A field continues if it exists both before and after the edit.
 
 // seenMigration migrates the entries of distinct values.
 type seenMigration struct {
 	moves []seenMove
 	// union is nil unless the tables of the fields become one.
 	union *union
-	// bits is the new value of the last entry, without its times, and tables has the tables that
-	// get it. key is scratch memory for a key in the union: the key group (4 bytes, big endian), and
-	// then the key of the entry.
+	// bits has the new bits of the value that the method entry has last migrated, and tables has
+	// the tables that get that value. key is scratch memory for a key in the union: the key group
+	// (4 bytes, big endian), and then the key of the entry.
 	bits, key []byte
 	tables    []string
 }
@@ -39,9 +43,8 @@ func (m *seenMigration) add(from, to seenPlace) {
 }
 
 // entry migrates one stored value, from whose entry the caller has cut the times for the TTL. It
-// returns the new bits, which tell the fields that have seen the value. It reports false if no
-// field that continues has seen it. It also does if there is a union, which keeps the entry for
-// finish.
+// returns the new bits. keep is false if no field that continues has seen the value. keep is also
+// false if there is a union, because finish then emits the value later.
 func (m *seenMigration) entry(e verb.Entry) (bits []byte, keep bool, err error) {
 	clear(m.bits)
 	m.tables = m.tables[:0]

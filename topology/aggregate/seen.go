@@ -23,8 +23,8 @@ import (
 // for each distinct field, in their order and from the lowest bit of the first byte on. Fields over
 // one column thus share their entries, whatever conditions their arguments have.
 //
-// Otherwise each field has the table "distinct.FIELD". An entry there is an expiry.Use if keys have a
-// TTL, and a zero byte.
+// Otherwise each field has the table "distinct.FIELD". An entry there is one zero byte, which an
+// expiry.Use precedes if keys have a TTL.
 const (
 	seenTable   = "distinct"
 	sharedTable = seenTable
@@ -38,6 +38,8 @@ func isSeenTable(name string) bool {
 // them, and no TTL, because with a TTL each field has its own time of last use for a value.
 func (l *Layout) canShare() bool { return l.Life == nil && len(l.distinctFields()) > 1 }
 
+// sharesSeen reports whether the distinct fields use sharedTable. In form 2 they always do, even
+// though Layout.Shared is not set.
 func (l *Layout) sharesSeen() bool { return l.Shared || l.Form == secondForm }
 
 // distinctFields returns the indexes of count_distinct, sum_distinct and similar fields.
@@ -52,8 +54,8 @@ func (l *Layout) distinctFields() (fields []int) {
 
 // seenPlace tells where a distinct field notes that it has seen a value. An entry of the table has
 // the times for the TTL, if any, and then size bytes. In sharedTable, the field's bit is mask in
-// the byte with the index at. In a table of one field, mask is 0, because the entry itself is the
-// note.
+// the byte with the index at. In a table of one field, mask is 0, because the existence of the
+// entry shows that the value was seen.
 type seenPlace struct {
 	table    string
 	size, at int
@@ -131,9 +133,9 @@ func (f *fold) addDistinct(group record.KeyGroup, key, entry []byte) (err error)
 }
 
 // addValue looks up and notes one value: the argument of the first of fields, which are indexes
-// into f.seen. In a shared table, that also settles each other field with the same value. addValue
-// returns the fields that remain, in the memory of fields. With a TTL, an expired value counts as
-// unseen.
+// into f.seen. In a shared table, the same lookup also serves each other field with the same value.
+// addValue returns the fields that remain, in the memory of fields. With a TTL, an expired value
+// counts as unseen.
 func (f *fold) addValue(fields []int, group record.KeyGroup, key, entry []byte) (others []int, err error) {
 	first := &f.seen[fields[0]]
 	v := f.args[first.column]

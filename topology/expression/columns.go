@@ -7,8 +7,11 @@ import (
 )
 
 // The functions of this file tell which fields and other parts of a record an expression reads.
-// Stored descriptions and key forms derive from them, so a more precise result would count as a
-// changed pipeline.
+// The description of the pipeline that checkpoints store derives from their results, and so do the
+// key forms. If a new release gave more precise results, an unchanged pipeline would look edited.
+//
+// A column with ViaValue is a field that the expression writes as value.NAME. Its path begins with
+// NAME. A column without it that is named "value" reads the record's whole value.
 
 // Paths returns the parts of the value that the expression may read, each as the names that lead to
 // it. The path of the whole value is empty.
@@ -28,8 +31,8 @@ func (p *Program) Paths() (paths [][]string) {
 	return paths
 }
 
-// identifier returns the name of the environment through which c is read. A member of a known
-// object has a name of its own, such as left.total.
+// identifier returns the variable of expr's environment through which c is read. A member of a
+// known object has a name of its own, such as left.total.
 func (s *Scope) identifier(c scalar.Column) string {
 	if c.ViaValue {
 		return "value"
@@ -54,7 +57,8 @@ func (s *Scope) identifiers(columns []scalar.Column) (names []string) {
 	return names
 }
 
-// inputs returns the fields and attributes of the record that reading the given columns needs.
+// inputs returns the fields and attributes of the record that reading the given columns needs. The
+// result has "value" only if a column reads the whole value, and value.NAME for each ViaValue column.
 func (s *Scope) inputs(columns []scalar.Column) (inputs []string) {
 	whole := slices.ContainsFunc(columns, func(c scalar.Column) bool { return c.Name() == "value" && !c.ViaValue })
 	for _, name := range s.identifiers(columns) {

@@ -47,7 +47,8 @@ func rounding(name string, mode decimal.Rounding) func(x, places row.Value) (row
 	}
 }
 
-// exact converts a number to a decimal and leaves other values unchanged.
+// exact converts a number to a decimal and leaves other values unchanged. Users cannot call it.
+// decimal_types.go wraps it around operands that must be calculated as decimals.
 func exact(x, _ row.Value) (row.Value, error) {
 	if !x.IsNumber() {
 		return x, nil
@@ -228,7 +229,8 @@ func mean(numbers []row.Value) (total row.Value, err error) {
 	return calculate("/", total, row.OfDecimal(strconv.AppendInt(nil, int64(len(numbers)), 10)))
 }
 
-// sortKey turns a number into a string that sorts as its exact value does.
+// sortKey turns a number into a string that sorts as its exact value does, for the careful program
+// (large.go). It leaves any other value unchanged.
 func sortKey(params ...any) (any, error) {
 	if !isGoNumber(params[0]) {
 		return params[0], nil

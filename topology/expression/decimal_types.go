@@ -13,6 +13,9 @@ import (
 
 // expr has no decimal type. Its checker sees a decimal field as a float, and decimalTypes works out
 // which parts of an expression are decimals.
+//
+// decimal.go has the internal functions that the patches here call. One of them is $exact
+// (exactName), which converts a number to a decimal and leaves any other value unchanged.
 
 // decimalTypes infers the decimal parts of one expression.
 type decimalTypes struct {
@@ -22,8 +25,9 @@ type decimalTypes struct {
 	variables []string
 	// library has the expression's calls of Weir's own functions; see library.go.
 	library library
-	// times has the comparisons to patch as comparisons of times. It is set only after expr has
-	// checked the expression, so that expr checks each comparison as written.
+	// times has the positions of the comparisons whose operands are timestamps. A patch makes those
+	// compare instants instead of text. The field is set only after expr has checked the
+	// expression, so that expr checks each comparison as written.
 	times timeComparisons
 }
 
@@ -53,6 +57,7 @@ func newDecimalTypes(s *Scope, source string, root ast.Node) (*decimalTypes, err
 }
 
 // checkCalls refuses calls of internal functions, and decimal functions with the wrong arguments.
+// $env is a name of expr's own, not an internal function, and scope.go refuses it.
 func checkCalls(source string, root ast.Node) error {
 	return firstProblem(source, root, func(n ast.Node) string {
 		switch name, arguments := callee(n); {
@@ -80,7 +85,8 @@ func callee(n ast.Node) (name string, arguments []ast.Node) {
 	return "", nil
 }
 
-// decimalCalls gives the decimal functions their internal names, so fields may have the public ones.
+// decimalCalls renames the calls of decimal functions, as from decimal(x) to $decimal(x), so that a
+// field with the name decimal does not collide with the function.
 type decimalCalls struct{}
 
 // Visit implements ast.Visitor.
@@ -240,6 +246,7 @@ func (e exactOperands) Visit(node *ast.Node) {
 		if binary && n.Operator == "%" && e.is(n) {
 			n.Left, n.Right = call(exactName, n.Left), call(exactName, n.Right)
 		}
+	// The keys of plainly are the comparison operators, / and %.
 	case binary && (plainly[n.Operator] != nil || n.Operator == "in") && (e.is(n.Left) || e.is(n.Right)):
 		e.exact(&n.Left, &n.Right)
 	case !e.is(*node): // the remaining cases are for nodes that yield a decimal
@@ -250,9 +257,9 @@ func (e exactOperands) Visit(node *ast.Node) {
 			e.exact(&arguments[i])
 		}
 	case (name == halfUpName || name == halfEvenName) && isField(arguments[0]):
-		// function.Round converts the field itself. Unlike the function exact, it also takes a float
-		// so small that it has more places than a decimal can have.
-	case valueFunctions[name] != nil:
+		// The field needs no $exact, because function.Round converts it. $exact would fail for a float
+		// so small that it has more places than a decimal can have, whereas Round accepts it.
+	case valueFunctions[name] != nil: // an internal function of decimal.go, such as $round
 		e.exact(&arguments[0])
 	default:
 		e.exact(node)
@@ -302,8 +309,9 @@ func floatDigits(source string, n *ast.FloatNode) string {
 	return strings.ReplaceAll(string([]rune(source)[at.From:at.To]), "_", "")
 }
 
-// patchConstant replaces a literal by its decimal. The call hides the constant's Go type from expr's
-// checker. A literal that is out of range fails when it is used.
+// patchConstant replaces a number literal by a call of $decimal on its value v. A bare constant would
+// have a Go type that expr's checker does not know as a number. A literal that does not fit a
+// decimal is passed as text, so that the call fails when it is evaluated.
 func patchConstant(node *ast.Node, v row.Value) {
 	var argument ast.Node = &ast.StringNode{Value: string(v.Text())}
 	if d, err := v.As(row.Decimal); err == nil {

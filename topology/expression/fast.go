@@ -23,7 +23,8 @@ type fastPath struct {
 	// scans and reader are nil unless the frame shares its scans.
 	scans  *scanshare.Table
 	reader *scanshare.Reader
-	// first is the frame of an earlier step whose record and scan this one shares, or nil.
+	// first is nil unless an earlier step sees the same record value as this frame's step. It is then
+	// that step's frame, and the instructions read their members through it, so one scan serves both.
 	first *Frame
 }
 
@@ -36,7 +37,9 @@ type instructions struct {
 	result  *typed.Register
 }
 
-// FastPath is for Weir's compiler. The type of its result may change in any release.
+// FastPath returns the frame's fastpath.Frame, or nil if f is nil or its fast path is turned off. It
+// is for Weir's compiler, which calls it through fastpath.Of. The type of its result may change in
+// any release.
 func (f *Frame) FastPath() any {
 	if f == nil || f.fast.off {
 		return nil
@@ -44,7 +47,8 @@ func (f *Frame) FastPath() any {
 	return &f.fast
 }
 
-// TurnOff makes the frame and its step take the general path for all records.
+// TurnOff makes all records take the general path, both in Eval and in the operator that owns the
+// frame, which gets nil from FastPath from then on.
 func (x *fastPath) TurnOff() { x.off = true }
 
 // Share makes the frame use the scans of other frames. scans may be nil.
@@ -57,7 +61,9 @@ func (x *fastPath) Share(scans *scanshare.Table) {
 // Shape returns the shape of the frame's records.
 func (x *fastPath) Shape() *format.Shape { return &x.frame.scope.shape }
 
-// KeepScan lets the next Load keep the scan of the loaded record.
+// KeepScan saves a second scan when the instructions have given up on a record, and the general path
+// is about to Load it again. Load normally discards the scan, but the next call keeps it if it gets
+// the same record pointer. The record's value must not change in between.
 func (x *fastPath) KeepScan() { x.frame.reuse = x.frame.scanned }
 
 // eval runs the instructions of p on the loaded record, and compiles them at the first call. It
@@ -84,7 +90,8 @@ func (x *fastPath) eval(p *Program) (row.Value, bool) {
 	return c.result.Value, true
 }
 
-// Compile adds p to b, and returns the register with the result of Eval for the loaded record.
+// Compile adds p to b, and returns the register with the result of Eval for the loaded record. If
+// package typed cannot compile p, it adds one instruction that calls p.Eval instead.
 func (x *fastPath) Compile(b *typed.Builder, p *Program) *typed.Register {
 	if out := b.Compile(p.code, x); out != nil {
 		return out

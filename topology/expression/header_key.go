@@ -34,7 +34,8 @@ func (s *Scope) AsKey(p *Program, nullParts bool) *Program {
 
 	ast.Walk(&tree.Node, names)
 	nullable, err := s.Compile(tree.Node.String())
-	if err != nil { // the expression takes no null in that place
+	// If the expression does not compile with a null in place of the header, the whole key is null.
+	if err != nil {
 		nullable = &Program{general: func(*Frame) (row.Value, error) { return row.Value{}, nil }}
 	}
 
@@ -117,12 +118,13 @@ func untestedHeaders(root ast.Node) headerNames {
 func (names headerNames) Visit(node *ast.Node) {
 	if name, isHeader := headerName(*node); isHeader && slices.Contains(names, name) {
 		read := (*node).String()
-		*node = &ast.IdentifierNode{Value: "(" + read + ` == "" ? nil : ` + read + ")"} // the tree is only printed
+		// AsKey prints the tree and compiles that text, so an identifier can carry any source text.
+		*node = &ast.IdentifierNode{Value: "(" + read + ` == "" ? nil : ` + read + ")"}
 	}
 }
 
-// choose returns a program that is described like p. It runs nullable for a record that lacks one of
-// the headers, and p for any other.
+// choose returns a copy of p that runs nullable for a record that lacks one of the headers, and p
+// for any other. The copy keeps the source text and the tree of p, so the compiler sees the same key.
 func (names headerNames) choose(p, nullable *Program) *Program {
 	key := *p
 	// The fast path would bypass the check below.

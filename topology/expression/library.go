@@ -20,8 +20,8 @@ import (
 // call is bound separately at compile time, with its constant arguments and its secrets. It gets an
 // internal name with its position in the text, such as $sha256@12, under which expr calls it.
 
-// library holds the calls of package function in one expression, by their internal names. Only a
-// call is renamed, so a field may have the name of a function.
+// library holds the calls of package function in one expression, by their internal names. A name
+// is replaced only where it is called, so a field may have the same name as a function.
 type library map[string]*function.Call
 
 // decimalFunctions are the other functions that Weir adds; see decimalCalls.
@@ -94,7 +94,8 @@ func literalOf(n ast.Node) row.Value {
 	return row.Value{}
 }
 
-// SkipSecrets makes Compile leave the secrets of secretEnv and secretFile unread.
+// SkipSecrets makes Compile leave the secrets of secretEnv and secretFile unread. It is for callers
+// that only analyze or describe an expression, and must work where the secrets are not available.
 func (s *Scope) SkipSecrets() { s.skipsSecrets = true }
 
 // LacksSecrets reports whether Compile has skipped a secret. The programs must then not be evaluated.
@@ -139,7 +140,7 @@ func (l library) Visit(node *ast.Node) {
 
 // options returns the patch and the functions that let expr run the calls. typed adds the types of
 // their results. Only the compilation that checks types asks for those, because any result may be
-// null at run time.
+// null at run time, and expr would optimize a typed program as if it could not.
 func (l library) options(typed bool) []expr.Option {
 	options := []expr.Option{expr.Patch(l)}
 	for name, c := range l {
@@ -180,7 +181,8 @@ func boxedCall(c *function.Call) func(params ...any) (any, error) {
 	}
 }
 
-// makesObjects reports whether a call returns an object, which may hold numbers that expr does not know.
+// makesObjects reports whether a call returns an object. That may hold numbers that expr cannot
+// calculate with, such as decimals, so the expression then needs the careful program (large.go).
 func (l library) makesObjects() bool {
 	for _, c := range l {
 		if c.Result == function.Object {
@@ -200,7 +202,8 @@ func (d *decimalTypes) checkArguments(root ast.Node) (err error) {
 		name, arguments := callee(n)
 		for i := 0; i < len(arguments) && d.library[name] != nil && err == nil; i++ {
 			kind, known := kinds[d.resultType(arguments[i])]
-			// resultType has no type for a list or a map. As a value, either is JSON.
+			// resultType has no type for a list or a map. As a value, either is JSON. The argument
+			// is not refused as JSON if expr may have inferred its type wrongly (misjudged).
 			if isComposed(arguments[i]) && !misjudged(arguments[i]) {
 				kind, known = row.IsJSON, true
 			}

@@ -13,14 +13,14 @@ import (
 
 // Usage describes the parts of an expression that are valid but often not what the author meant.
 type Usage struct {
-	// Variables are the record variables, such as topic, that the expression reads. The variable
-	// value is listed only where it is used whole, not as in value.NAME.
+	// Variables are the attributes of the record, such as topic, that the expression reads. The
+	// attribute value is listed only if it is used whole, not as in value.NAME.
 	Variables []string
 	// Members are the names that the expression reads as value.NAME or value["NAME"].
 	Members []string
 	// Hyphenated are subtractions without spaces that look like one name, such as user-id.
 	Hyphenated []string
-	// Clock reports whether the expression calls now().
+	// Clock reports whether the expression calls now(), or reads the clock inside sql("...").
 	Clock bool
 	// Numeric reports whether the expression consists of numbers and arithmetic operators only.
 	Numeric bool

@@ -49,9 +49,11 @@ type lowering struct {
 	variables []string
 	// done has the result for each node that has been lowered already.
 	done map[ast.Node]scalar.Node
-	// verbatim is true where synonyms, such as and and &&, must stay apart.
+	// verbatim is true where operators keep their spelling, so that "&&" is not replaced by its
+	// synonym "and"; see builtin for the reason.
 	verbatim bool
-	// patched is true for a tree that expr has compiled.
+	// patched is true for a tree that expr has compiled, which is lowered so that package typed can
+	// run it. It is false for the parser's tree, which is lowered for analysis.
 	patched bool
 }
 
@@ -71,9 +73,12 @@ func (s *Scope) newLowering(source string, root ast.Node) lowering {
 	return l
 }
 
-// markOpaque hides the tree of p from the compiler's analysis, unless Weir evaluates it without
-// expr's virtual machine, under both today's rules and the legacy ones. A variable counts even in a
-// part that the optimizer has removed, because decimalTypes knows variables by name.
+// markOpaque wraps the tree of p in a scalar.Opaque if expr's virtual machine runs p, under today's
+// rules or under the legacy ones. The machine has rules of its own for types, so Weir's compiler may
+// compare such a tree, but must not rewrite or evaluate it.
+//
+// A tree with a variable of let is wrapped too, even if expr's optimizer has removed that part.
+// decimalTypes tracks variables by name, so a removed one can still affect the types of other parts.
 func (p *Program) markOpaque() {
 	isVariable := func(c scalar.Column) bool { return c.Kind == scalar.Variable }
 	if !p.simple || !p.Legacy().simple || slices.ContainsFunc(p.Scalar().Columns(), isVariable) {
@@ -87,8 +92,9 @@ func (l lowering) node(n ast.Node) scalar.Node {
 	if n == nil {
 		return scalar.Call{Fn: "omitted"}
 	}
-	// The parser uses one node for both b of a < b < c. If c makes b a decimal, a is compared with
-	// that decimal too, which is not so in a < b && b < c.
+	// The parser turns a < b < c into two comparisons that share the node b. If c is a decimal, b is
+	// converted to one, and that then also applies to the comparison with a. In a < b && b < c it
+	// does not. The mark "shared" keeps the two expressions from getting the same tree.
 	if shared, ok := l.done[n]; ok {
 		return scalar.Call{Fn: "shared", Args: []scalar.Node{shared}}
 	}
@@ -185,8 +191,9 @@ func (l lowering) call(fn string, arguments ...ast.Node) scalar.Call {
 }
 
 // builtin lowers a function of expr. The optimizer merges all(list, p) && all(list, q) into one loop
-// only if both lists are spelled alike, and the merged loop may fail for other records. Synonyms in
-// the list argument of all, any and none therefore stay apart.
+// only if both lists are spelled alike, and the merged loop may fail for a record for which the two
+// loops do not. So the spelling matters in the list argument of all, any and none, and synonyms are
+// not replaced there.
 func (l lowering) builtin(n *ast.BuiltinNode) scalar.Node {
 	c := scalar.Call{Fn: "expr." + n.Name}
 	for i, argument := range n.Arguments {
@@ -214,8 +221,8 @@ func (l lowering) member(n *ast.MemberNode) scalar.Node {
 		return scalar.Call{Fn: fn, Args: []scalar.Node{of, l.node(n.Property)}}
 	}
 	id, isName := n.Node.(*ast.IdentifierNode)
-	// value.NAME reads only the field NAME, and not the whole value. Unless the tree is patched,
-	// value[""] stays a path below the whole value.
+	// value.NAME reads only the field NAME, and not the whole value. The empty name is an exception
+	// in the tree for analysis, where value[""] counts as a read of the whole value.
 	if isName && id.Value == "value" && (name.Value != "" || l.patched) {
 		column = scalar.Column{Kind: scalar.Field, Type: l.fieldType(name.Value), ViaValue: true}
 	}

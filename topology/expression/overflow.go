@@ -31,7 +31,8 @@ func constantsOverflow(source string) bool {
 var errNotConstant = errors.New("the expression is not made of int literals")
 
 // constantInt computes arithmetic on int literals, and returns errNotConstant for any other node.
-// It treats -x as 0 - x.
+// It treats -x as 0 - x. An operand that overflows also gives errNotConstant, which hides nothing,
+// because constantsOverflow tests each operand as a node of its own.
 func constantInt(node ast.Node) (row.Value, error) {
 	switch n := node.(type) {
 	case *ast.IntegerNode:
@@ -52,6 +53,8 @@ func constantInt(node ast.Node) (row.Value, error) {
 // checks it.
 type checkInts struct{}
 
+// These are the names by which a patched expression calls the functions checked and sum below. With
+// numericName it calls the function numeric in large.go, which runs checkRange.
 const checkedName, sumName = "$checked", "$sum"
 
 // Visit implements ast.Visitor.
@@ -92,7 +95,8 @@ func isNumberLiteral(n ast.Node) bool {
 	return false
 }
 
-// checkRange returns an error if the function or sign called name would wrap around for x.
+// checkRange returns an error if the operation name, which is abs, int or the unary -, would wrap
+// around for x. It accepts all other operations.
 func checkRange(name string, x any) error {
 	n, isInt := asInt(x)
 	f, isFloat := x.(float64)
@@ -142,6 +146,7 @@ func checked(params ...any) (any, error) {
 	if isDecimal(l) || isDecimal(r) {
 		return operateOnValues(operator, l, r)
 	}
+	// expr cannot calculate with a number that is kept as digits (see large.go), so it gets a float.
 	l, r = rounded(l), rounded(r)
 	switch operator {
 	case "+":

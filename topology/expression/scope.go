@@ -11,7 +11,7 @@
 //	fast path     instructions of package typed, which give up on an unusual value
 //	general path  the evaluation that has a result or an error for every record
 //	simple        of an expression: its general path is in package typed too; see simple.go
-//	careful       the slower program of the machine, for numbers that expr lacks; see large.go
+//	careful       the machine's slower program for records with decimals or huge ints; see large.go
 //	scope         the names that the expressions of one operator can read; see Scope
 //	frame         the memory in which one goroutine evaluates the programs of a scope; see Frame
 //	shape         what is known of a stream's records: format, fields and key; see format.Shape
@@ -129,7 +129,7 @@ type Program struct {
 	careful *vm.Program
 	// sites has the calls of expr's functions, for error messages; see diagnose.go.
 	sites map[file.Location]site
-	// names are the names that the machine needs, with how each is had from a record.
+	// names are the names that the machine needs, each with the function that loads it from a record.
 	names []binding
 	// literal is true if the expression reads nothing of the record.
 	literal bool
@@ -142,12 +142,14 @@ type Program struct {
 	// timesAsText is true if the program compares the texts of times that may have different forms.
 	timesAsText bool
 	// legacy is the program under the legacy rules, and isLegacy marks that one; see Legacy.
+	// sameAsLegacy is true if both rules give the same results; see SameAsLegacy.
 	legacy                 *Program
 	isLegacy, sameAsLegacy bool
 	sqlForm
 }
 
-// ReadsValue reports whether an expression of the scope scans JSON values.
+// ReadsValue reports whether an expression of the scope reads the whole value or a JSON member, so
+// that a JSON value must be scanned.
 func (s *Scope) ReadsValue() bool { return s.readsValue || len(s.members) > 0 }
 
 // UsesDecimals reports whether a part of the expression is a decimal.
@@ -165,7 +167,8 @@ func (p *Program) StaticType() *scalar.Type {
 	return scalar.Stored(p.static, p.result)
 }
 
-// Composed says that the result is a list or a map, whatever the record: as a value it is JSON.
+// Composed reports whether the result is a list or a map for every record. A row.Value holds such a
+// result as JSON.
 func (p *Program) Composed() bool { return p.composed }
 
 // Source is the text that was compiled, without its guards.
@@ -226,8 +229,8 @@ func (s *Scope) environment() types.Map {
 	return env
 }
 
-// goType returns the type that expr's checker sees for t. A decimal passes as a float; see
-// decimal_types.go.
+// goType returns the type that expr's checker sees for t. expr has no decimal type, so a decimal is
+// declared as a float; see decimal_types.go.
 func goType(t row.Type) types.Type {
 	switch t {
 	case row.Bool:
@@ -324,7 +327,8 @@ func (s *Scope) unhide(root ast.Node, columns []scalar.Column, env types.Map) {
 //
 //   - $env, because only the names that an expression mentions are loaded.
 //   - Calls of unknown functions, which pass as fields in a scope without declared fields.
-//   - A name that could mean either the key or a JSON member.
+//   - A name that could mean either the key or a JSON member. The name value is exempt, because it
+//     always means the whole value.
 func (s *Scope) refuse(source string, n ast.Node) error {
 	return firstProblem(source, n, func(n ast.Node) string {
 		id, named := n.(*ast.IdentifierNode)

@@ -11,7 +11,8 @@ import (
 
 // In the scope of a join, sql("...") names a field of a side in quotes, as in `left.total`.
 
-// sqlSideField implements bind.Fields.
+// sqlSideField is sqlField for the scope of a join. It returns the SQL type of a field such as
+// left.total.
 func (s *Scope) sqlSideField(name string) (types.Type, error) {
 	side, field := SideOf(name)
 	if side < 0 || field == "" {
@@ -29,8 +30,8 @@ func (s *Scope) sqlSideColumn(name string) scalar.Column {
 	return c
 }
 
-// sqlSideInput returns the evaluator for a name such as left.total, and declares that name if it is
-// new.
+// sqlSideInput returns the evaluator for a name such as left.total, and adds that name to the
+// scope if it is new.
 func (s *Scope) sqlSideInput(name string) evaluator {
 	side, field := SideOf(name)
 	s.declareMember(sideNames[side], field, row.Any)

@@ -14,14 +14,16 @@ import (
 //
 // Release 0.2.0 (commit 049076b) compares the times of a schema as text. A comparison that it
 // accepts must keep its result: instances of both releases run side by side, and a table retracts a
-// row by evaluating it again. Times are therefore compared as times only in expressions that no
-// release has run, which is so in either of these cases:
+// row by evaluating it again. Operands are therefore compared as times only where no job can
+// depend on the result as text. There are two such cases:
 //
-//   - an operand comes from a field that a source declares as a time;
-//   - the function given to CompareAsTimes selects the comparison.
+//   - an operand comes from a field that the pipeline's source declares as a time;
+//   - the function given to CompareAsTimes selects the comparison. The compiler selects those that
+//     release 0.2.0 refuses, such as one of timestamps with different numbers of digits.
 
-// CompareAsTimes sets the function that selects comparisons of undeclared times. It gets the zero
-// Comparison unless the operands are fields or constants. It is for Weir's compiler.
+// CompareAsTimes sets the function that decides whether to compare two operands as times if no source
+// declares either as one, as when their type comes from a schema. The function gets the zero
+// Comparison unless the operands are fields or constants. CompareAsTimes is for Weir's compiler.
 func (s *Scope) CompareAsTimes(selects func(Comparison) bool) { s.asTimes = selects }
 
 // ComparesTimesAsText reports whether p compares the texts of times that may have different forms.

@@ -51,7 +51,8 @@ func NewEach(f Func, reject Reject) *Each {
 	return &Each{apply: f, ahead: ahead, reject: reject}
 }
 
-// Unwrap returns the function of e without its Validator, and that Validator or nil.
+// Unwrap returns the Func that e applies. If Validator.Around has wrapped it, Unwrap returns the inner
+// Func and that Validator. Otherwise the Validator is nil.
 func (e *Each) Unwrap() (Func, *Validator) {
 	if v, ok := e.apply.(*validated); ok {
 		return v.next, v.validator

@@ -41,8 +41,9 @@ func (f *Filter) Apply(_ *record.Batch, r *record.Record) (bool, error) {
 // Rekey sets the key of records to the text of an expression: strings as they are, numbers as in
 // JSON. A null key is an error, except for a tombstone, which is dropped and counted.
 //
-// Numbers, objects and lists are written in canonical form, so that equal values give equal keys. A
-// legacy program is the exception: it keeps the earlier key form with which its state was written.
+// Numbers, objects and lists are written in canonical form, so that equal values give equal keys. The
+// exception is a legacy program, which is an expression that follows the rules of an earlier release.
+// It keeps the earlier key form, so that its keys still match those in the stored state.
 type Rekey struct {
 	Frame *expression.Frame
 	Key   *expression.Program
@@ -82,7 +83,7 @@ func (k *Rekey) Apply(b *record.Batch, r *record.Record) (bool, error) {
 	case row.Null:
 		return false, errNoKey
 	case row.IsString:
-		// A view into the record, or memory of its own: no copy is needed.
+		// The text points into the record or was allocated for this result, so it needs no copy.
 		if r.Key = v.Text(); r.Key == nil {
 			r.Key = []byte{} // an empty key differs from a null key
 		}
@@ -100,7 +101,7 @@ func (k *Rekey) Apply(b *record.Batch, r *record.Record) (bool, error) {
 	return true, nil
 }
 
-// Project builds a row of named expressions. A tombstone stays one.
+// Project builds a row of named expressions. A tombstone is passed on unchanged.
 type Project struct {
 	Frame  *expression.Frame
 	Values []*expression.Program
@@ -116,7 +117,8 @@ type Project struct {
 
 // Apply implements Func. It compiles the fast path at the first record, and tries it first for each
 // record. If the fast path gives up, the general evaluator computes the values or reports the
-// error. If only typed.Row cannot write the values, Schema.Append writes them.
+// error. If the fast path has computed the values but typed.Row cannot encode them, as when one needs
+// a conversion, Schema.Append encodes them.
 func (p *Project) Apply(b *record.Batch, r *record.Record) (bool, error) {
 	if r.Value == nil {
 		return true, nil
@@ -207,7 +209,7 @@ func (p *Replace) Apply(b *record.Batch, r *record.Record) (bool, error) {
 	}
 	value, buf, err := encodeOne(b, v, p.Format, p.buf)
 	if err != nil {
-		return false, err // and the record is rejected as it came
+		return false, err // r is still unchanged, so on_error gets the original record
 	}
 	r.Value, p.buf = value, buf
 	return true, nil

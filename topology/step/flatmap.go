@@ -11,9 +11,9 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// FlatMap makes a record of each element of the list that an expression yields; null yields none,
-// and neither does a tombstone without a result. Key, headers and timestamp are those of the record
-// that it came from.
+// FlatMap evaluates an expression that yields a list, and makes a record of each element. Each result
+// has the key, the headers and the timestamp of the input record. There are no results if the
+// expression yields null, or if it fails on a tombstone.
 type FlatMap struct {
 	// Validator is nil if the records need no validation.
 	Validator *Validator
@@ -43,7 +43,7 @@ func (m *FlatMap) EmitRows(appendRow func(dst, object []byte) ([]byte, error)) {
 }
 
 // expander appends the results of r to out. If it reports false, the operator evaluates its list instead.
-// written counts the bytes that it has taken from the batch, also for results that it has discarded.
+// written counts the bytes that it has allocated in the batch, also for results that it has discarded.
 type expander func(r *record.Record, out []record.Record) (_ []record.Record, written int, ok bool)
 
 // Unwrap returns the frame, the expression and the format of m. It is for Weir's compiler.
@@ -51,8 +51,8 @@ func (m *FlatMap) Unwrap() (*expression.Frame, *expression.Program, format.Forma
 	return m.frame, m.list, m.format
 }
 
-// With returns an operator that first tries shortcut for each valid record, which its frame has loaded.
-// It is for Weir's compiler.
+// With returns a copy of m that first tries shortcut for each record. When shortcut is called, the
+// record has been validated and is loaded in the frame. With is for Weir's compiler.
 func (m *FlatMap) With(shortcut expander) *FlatMap {
 	other := NewFlatMap(m.frame, m.list, m.format, m.reject)
 	other.Validator, other.appendRow, other.shortcut = m.Validator, m.appendRow, shortcut
@@ -99,7 +99,7 @@ func (m *FlatMap) ProcessPart(b *record.Batch, bytes int) (rest []record.Record,
 }
 
 // expand validates r and adds its results to m.out, by the shortcut if that succeeds. written is
-// the number of bytes that the shortcut has taken from the batch, or 0 without one.
+// the number of bytes that the shortcut has allocated in the batch, or 0 without one.
 func (m *FlatMap) expand(b *record.Batch, r *record.Record) (written int, err error) {
 	defer Recover(&err)
 	if err := m.Validator.Validate(r); err != nil {
@@ -149,8 +149,8 @@ func (m *FlatMap) encode(b *record.Batch, raw []byte) (value []byte, err error) 
 	}
 
 	element, err := row.FromJSON(raw)
-	// A legacy program must keep the earlier key form (see Rekey), in which a float has no source
-	// text.
+	// A legacy program must keep the earlier key form (see Rekey). In that form, a float is written
+	// from its rounded value, and not with the digits that it had in the input.
 	if err == nil && !m.list.Canonical() {
 		element, err = element.Rounded()
 	}

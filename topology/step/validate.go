@@ -85,7 +85,9 @@ func (v *validated) Apply(b *record.Batch, r *record.Record) (bool, error) {
 	keep, err := v.next.Apply(b, r)
 	if !keep && err == nil {
 		err = v.validator.Validate(r)
-		v.validator.Frame.Load(r) // ends the reuse of the scan
+		// After a scan, the next Load of the same pointer reuses its results. This Load uses that up,
+		// so that another record at the same address cannot get them.
+		v.validator.Frame.Load(r)
 	}
 	return keep, err
 }

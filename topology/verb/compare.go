@@ -2,11 +2,12 @@ package verb
 
 import "time"
 
-// Comparer is a State that can continue from stored state with a different description.
+// Comparer is a State that can continue from stored state even if the State in the checkpoint has
+// different JSON. Without this interface, Weir refuses such an edit.
 type Comparer interface {
 	State
 	// Compare tells what becomes of stored state, which has the type that Verb.NewState returns.
-	// Weir compares the key and the arguments that are not Changeable itself.
+	// It need not compare the operator's key, or arguments that are not Changeable: Weir does that.
 	Compare(stored State) Comparison
 }
 
@@ -50,7 +51,8 @@ type FieldChange struct {
 	Reason string
 	// Nulls is true if a New part is null in some results, which requires --accept-nulls.
 	Nulls bool
-	// Warning, unless it is empty, tells how the part is incomplete or mixed in the stored entries.
+	// Warning, unless it is empty, tells how the part is inexact for the stored keys: it lacks the
+	// records from before the edit, or it mixes values of the old and the new expression.
 	Warning string
 }
 
@@ -65,7 +67,8 @@ type Migration struct {
 	// Targets, if set, is called after each Value that keeps an entry of a table. It returns the tables
 	// that receive that entry, or nil if Renamed decides.
 	Targets func(table string) []string
-	// Initial gives every key group a value in new tables with GroupKey.
+	// Initial has the value with which every key group starts in a new table whose Keys are
+	// [GroupKey], by table name.
 	Initial GroupValues
 	// Finish, if set, is called after the last Value. It emits further entries for the stored key
 	// groups, such as totals that depend on all other entries.

@@ -10,7 +10,8 @@ const (
 	RoleColumns Role = "columns"
 	// RoleDrops is for a list of fields that the results lack.
 	RoleDrops Role = "drops"
-	// RoleFormulas is for a Map of formulas such as last(price) > 1, of which the verb compiles parts.
+	// RoleFormulas is for a Map of formulas such as last(price) > 1. The verb parses each formula,
+	// and compiles only the expressions inside it, here price.
 	RoleFormulas Role = "formulas"
 	// RoleSelection is for a value that only decides which results exist.
 	RoleSelection Role = "selection"
@@ -20,7 +21,8 @@ const (
 	// RoleSwitch is for a key whose value only decides when a result is emitted or expires, but
 	// whose presence may affect every result.
 	RoleSwitch Role = "switch"
-	// RoleNone is for a value that affects no result, such as an address. A stored step leaves it out.
+	// RoleNone is for a value that affects no result, such as an address. The description of the
+	// operator that checkpoints store leaves it out.
 	RoleNone Role = "none"
 	// RoleResults is the default. It overrides the role of a section for one of its keys.
 	RoleResults Role = ""

@@ -46,8 +46,9 @@ type Regrouper interface {
 type TableSpec struct {
 	Name string
 	Keys Keys
-	// Merge combines the entries of two key groups whose keys come together. A table with GroupKey
-	// requires it. If a key group is only split, each part gets a copy of its entry.
+	// Merge combines the entries of two old key groups if the number of key groups changes, and a new
+	// one gets keys from both. A table with GroupKey requires it. If a key group is only split, each
+	// part gets a copy of its entry.
 	Merge func(a, b []byte) []byte
 	// Regroup returns the Regrouper for a new number of key groups. MixedKeys requires it.
 	Regroup func(groups int) Regrouper
@@ -56,28 +57,32 @@ type TableSpec struct {
 	// Parts replaces Render in a table with MixedKeys. It divides an entry into the parts that
 	// "weir state" shows under their record keys.
 	Parts func(e Entry, group GroupValues) ([]Part, error)
-	// Marker, if set, is a key that the table has in every key group with something to show. It
-	// spares lookups the scan of a table with CompositeKeys or MixedKeys in the other key groups.
+	// Marker, if set, is a key that the table has in every key group with something to show. To show
+	// one record key, "weir state" must scan a table with CompositeKeys or MixedKeys. It skips that
+	// scan if the key group lacks the marker.
 	Marker []byte
 	// Hidden omits the table from "weir state". Tables with GroupKey are never shown.
 	Hidden bool
-	// Main marks the table with RecordKeys whose entries are the operator's value. Render must return
-	// an object. Where "weir state" shows several tables, the value has that object's members too.
+	// Main marks the table with RecordKeys that has the operator's principal state. Render must return
+	// an object. For an operator with several tables, "weir state" shows each key's value as an object
+	// with a member for each table. The members of the main table's object also appear directly in it.
 	Main bool
 	// Occasional marks a last table that is usually empty. If "weir state" shows only one other table,
-	// the value is still the object from that table, with this one as a further member.
+	// it shows that table's object as a key's value, as if there were no second table. The entries of
+	// this one, if any, become a further member.
 	Occasional bool
-	// Unchecked saves a hash per write. By default, a write fails if its key does not belong to its
-	// key group, and no on_error policy applies to errors of the table. The operator must wrap the
-	// errors of an unchecked table with step.Fatal.
+	// Unchecked turns off two safeguards, to save hashing the key of each write. By default, a write
+	// fails if its key does not belong to its key group, and all errors of the table are fatal. With
+	// Unchecked, the operator must wrap those errors with step.Fatal, or on_error could drop a record
+	// because the state has failed.
 	Unchecked bool
 	// Shown, if set, visits the entries that "weir state" renders in place of the stored ones. It lets
 	// a verb change its layout and keep its output. All tables involved must have CompositeKeys.
 	Shown func(stored Scan, visit func(Entry) error) error
 }
 
-// Scan visits the entries of a table by key group and key, until visit fails. For a lookup it visits
-// those of one record key. Scans may be nested.
+// Scan visits the entries of a table by key group and key, until visit fails. If "weir state" is
+// asked for one record key, it visits only the entries of that key. Scans may be nested.
 type Scan func(table string, visit func(Entry) error) error
 
 // Entry is one entry of stored state. Its slices are valid during the call that receives it.
@@ -121,7 +126,8 @@ func SplitKey(key []byte) (recordKey, suffix []byte, ok bool) {
 }
 
 // RecordKey returns the key of the records that an entry belongs to, and nil for GroupKey and
-// MixedKeys. It fails if the key is not of the table's kind or does not belong to group, one of groups key groups.
+// MixedKeys. It fails if the key is not of the table's kind or does not belong to group. groups is
+// the number of key groups.
 func (t *TableSpec) RecordKey(group record.KeyGroup, key []byte, groups int) ([]byte, error) {
 	recordKey, ok := key, true
 	switch t.Keys {

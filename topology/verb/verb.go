@@ -86,7 +86,8 @@ type Property struct {
 	// Secret marks a String or a Map whose values may hold credentials. Weir leaves them out of plans,
 	// checkpoints and its own messages; the verb must do the same. It requires Changeable.
 	Secret bool
-	// Selects marks an option that selects its verb in an operator without a verb, as drop selects set.
+	// Selects marks an option that may be written without the verb's own key, and then implies the
+	// verb. For example, an operator with only the key drop has the verb set.
 	Selects bool
 	// Paths marks a Map whose names are the paths of fields to assign, such as customer.email.
 	Paths bool

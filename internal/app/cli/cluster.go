@@ -59,7 +59,8 @@ if the instance responds. weir status shows what the instances are processing.`,
 	return cmd
 }
 
-// removeTimeout limits the wait for a removal. It is longer than the instance's own limit.
+// removeTimeout limits the wait for a removal. It is longer than the time that the instance allows
+// itself for the removal, so that the instance's error arrives before the command gives up.
 const removeTimeout = 20 * time.Second
 
 func newClusterRemove() *cobra.Command {

@@ -59,7 +59,7 @@ before it acts; without a terminal it needs --yes.`,
 // recovery is one weir cluster recover.
 type recovery struct {
 	conf *config.Config
-	// job is the pipeline file, with the flags of settings that go with it.
+	// job has the pipeline file and the setting flags of this command, for the suggested weir run.
 	job []string
 	in  io.Reader
 	out io.Writer
@@ -160,8 +160,8 @@ func knownText(f sidecar.Reformed) string {
 // unconfirmed means that the user has not confirmed the action.
 type unconfirmed struct{ error }
 
-// OperatorDecides makes it exit status 3.
+// OperatorDecides marks the error as a refusal, for which the process exits with status 3.
 func (unconfirmed) OperatorDecides() bool { return true }
 
-// Confirmation is the option that says yes.
+// Confirmation returns the flag that skips the question. The function override suggests it.
 func (unconfirmed) Confirmation() string { return "--yes" }

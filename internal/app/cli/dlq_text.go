@@ -16,7 +16,8 @@ import (
 )
 
 // This file prints the reports of weir dlq. A cause is a group of dead letters from one step whose
-// errors differ only in numbers and quoted values.
+// errors differ only in numbers and quoted values. To redrive a dead letter is to write its input
+// record to the input topic again. A risk is a possible harm of doing so (dlq.Risk).
 
 // writePrintableJSON writes v as JSON, and escapes the characters in the data of records that are
 // not safe to print.
@@ -84,7 +85,8 @@ func writeForeign(b *strings.Builder, n int) {
 	}
 }
 
-// writeRedrive writes the report of a redrive. to is the value of --to.
+// writeRedrive writes the report of a redrive. to is the value of --to, the topic that gets the
+// records instead of their input topics. It is empty if they go back to the input topics.
 func writeRedrive(w io.Writer, r *dlq.Report, to string) error {
 	var b strings.Builder
 	for _, risk := range r.Risks {

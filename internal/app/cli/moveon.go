@@ -32,7 +32,9 @@ func override(command string, err error) string {
 		return ""
 	case errors.As(err, &option) && option.Option() != "":
 		return option.Option()
-	case errors.As(err, &lost) && lost.Loss() != "": // an error of another instance may have none
+	// An error that another instance has reported always has the method Loss. It returns "" if
+	// --accept-loss does not apply.
+	case errors.As(err, &lost) && lost.Loss() != "":
 		return "--accept-loss=" + lost.Loss()
 	// Another instance of the job is active. Stays is true if fencing cannot displace it, as when
 	// both use the same directory.

@@ -39,8 +39,8 @@ func (e *refusalAheadError) Error() string {
 		command = append(command, "--from-savepoint="+e.savepoint)
 	}
 	var reasons []string
-	// Both are advice from a StateLossError. rebuild is set only if a table would lose rows that
-	// the job does not read again.
+	// rebuild and remedy are advice for the user, taken from a StateLossError. rebuild is set only if a
+	// table would lose rows that the job does not read again.
 	rebuild, remedy := "", ""
 	for _, r := range e.refusals {
 		reason := r.Error()
@@ -67,7 +67,8 @@ func (e *refusalAheadError) Error() string {
 	return refused + commandLine(command) + " would continue anyway"
 }
 
-// OperatorDecides makes it status 3, as that of the start would be.
+// OperatorDecides marks the error as a refusal. The command then exits with status 3, as the refused
+// weir run would.
 func (e *refusalAheadError) OperatorDecides() bool { return true }
 
 // planAgainst shows the state compatibility of each operator with a checkpoint or savepoint.

@@ -28,7 +28,7 @@ type liveJob struct {
 }
 
 // startLiveJob creates the topics, writes the inputs and starts the job. It returns once the job
-// listens on the loopback port, or on a free one for 0.
+// listens on the given port of the loopback address. If port is 0, a free port is chosen.
 func startLiveJob(
 	ctx context.Context, b *embedded.Broker, local *config.Local, o dev.Options, port uint16,
 ) (*liveJob, error) {

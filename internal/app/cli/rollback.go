@@ -15,10 +15,11 @@ import (
 )
 
 // This file is weir rollback. The command stores a request in the checkpoint store, and the job
-// carries it out once it has the old pipeline. The command can be repeated, so it acts on
-// upgrade.Rollback.Stage: Planned if no request is pending, Requested if one is, and Restored once
-// the job has committed a checkpoint from the savepoint. The stage Manual means that a request
-// cannot be used, as when the old binary does not know requests.
+// carries it out once it has the old pipeline. The user may run the command again after an
+// interruption, so what it does depends on how far the rollback has got. upgrade.Rollback.Stage is
+// Planned if no request is pending, Requested if one is, and Restored once the job has committed a
+// checkpoint from the savepoint. The stage Manual means that a request cannot be used, as when the
+// old binary does not know requests.
 
 // minRequestLifetime is the shortest time for which the request of a rollback or a rebuild holds. A
 // long --timeout extends it.
@@ -81,7 +82,8 @@ func (c *rollbackCommand) run(ctx context.Context) (any, error) {
 	if r.Stage == upgrade.Manual {
 		render.ManualRollback(c.text, r, commandLine(sameJob(c.cmd, c.file)))
 	}
-	// IsNew is true despite a pending request if that request has to be replaced.
+	// A pending request that keeps other queries than this plan does must be replaced. IsNew is
+	// true then, and the rollback does not count as requested.
 	if r.Stage == upgrade.Requested && !r.IsNew() {
 		fmt.Fprintf(c.text, "\nThis rollback is requested already, until %s.\n", r.Expires.Format(time.RFC3339))
 	}
@@ -92,7 +94,8 @@ func (c *rollbackCommand) run(ctx context.Context) (any, error) {
 	return r, c.carryOut(ctx, r)
 }
 
-// withRemedy adds the rebuild that would lose no data to a refusal, if there is one.
+// withRemedy returns refusal with advice: it names a rebuild that would lose no data, if there is
+// one, or says why that could not be checked.
 func (c *rollbackCommand) withRemedy(ctx context.Context, r *upgrade.Rollback, refusal error) error {
 	switch remedy, unchecked := r.Remedy(ctx); {
 	case remedy != nil:

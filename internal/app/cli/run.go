@@ -77,9 +77,9 @@ With --checkpoint-store kafka://TOPIC, the job needs only Kafka.`,
 }
 
 // knownLosses checks the values of --accept-loss. Each must name a source, SOURCE/TOPIC, an output
-// topic, the ledger, the in-flight records or the checkpoints.
+// topic, or the ledger topic, or be one of the words in_flight and checkpoints.
 func knownLosses(c *config.Config, names []string) error {
-	// The outputs include those of names that the topic_pattern of a sink matches.
+	// A name also counts as an output topic if the topic_pattern of a sink matches it.
 	known := c.Graph.Outputs(names)
 	known = append(known, c.LedgerTopic())
 	for _, s := range c.Spec.Sources {
@@ -104,7 +104,7 @@ func knownLosses(c *config.Config, names []string) error {
 func newLogger(c config.Log, w io.Writer) *slog.Logger {
 	var level slog.Level
 	if err := level.UnmarshalText([]byte(c.Level)); err != nil {
-		level = slog.LevelInfo // validation lets no other in
+		level = slog.LevelInfo // not reached: the configuration's level was validated
 	}
 	o := &slog.HandlerOptions{Level: level}
 	if c.Format == "json" {
@@ -147,7 +147,7 @@ func runJob(ctx context.Context, c *config.Config, settings sidecar.Settings) er
 	return unfinished(&settings)
 }
 
-// hurriedWait is how long the end may take after a second signal.
+// hurriedWait is how long runJob waits for the job to end after a second signal.
 const hurriedWait = time.Second
 
 // supervise runs a job, its HTTP server and the handler of stop signals. The server starts first,

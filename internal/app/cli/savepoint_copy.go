@@ -78,7 +78,8 @@ func (s *savepointCommand) settingsWithStore(store string) (_ sidecar.Settings, 
 	if err := flags.Set("checkpoint-store", store); err != nil {
 		return sidecar.Settings{}, err
 	}
-	flags.AddFlagSet(s.cmd.Flags()) // this skips the command's own --checkpoint-store
+	// AddFlagSet skips a flag that is already defined, so store wins over the user's --checkpoint-store.
+	flags.AddFlagSet(s.cmd.Flags())
 
 	moved := *s
 	if moved.conf, err = loadWith(s.cmd, s.file, flags); err != nil {

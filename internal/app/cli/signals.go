@@ -24,7 +24,8 @@ var errHurried = errors.New("ended by a second signal before the last checkpoint
 // terminal has already sent to the whole group.
 const repeatWindow = time.Second
 
-// stopSignals returns the signals that ask the program to stop.
+// stopSignals returns the signals that ask the program to stop. A test can set Program.Signals to
+// replace those of the operating system, so that it can run several programs in one process.
 func stopSignals(ctx context.Context) (_ <-chan os.Signal, release func()) {
 	if given := programOf(ctx).Signals; given != nil {
 		return given, func() {}
@@ -34,7 +35,8 @@ func stopSignals(ctx context.Context) (_ <-chan os.Signal, release func()) {
 	return signals, func() { signal.Stop(signals) }
 }
 
-// untilSignal is signal.NotifyContext, but ends at any of Program.Signals if those are given.
+// untilSignal is signal.NotifyContext. If Program.Signals is set, the context instead ends at the
+// first signal on that channel, whatever its kind.
 func untilSignal(ctx context.Context, signals ...os.Signal) (context.Context, context.CancelFunc) {
 	given := programOf(ctx).Signals
 	if given == nil {

@@ -19,7 +19,7 @@ import (
 
 // This file builds and prints the report of the weir txn commands.
 
-// txnReport is a job's transactions, for programs.
+// txnReport describes a job's transactions, as --output json prints them.
 type txnReport struct {
 	Job string `json:"job"`
 	// Committed is the last committed checkpoint, 0 where there is none.
@@ -44,7 +44,8 @@ type txnLine struct {
 	AgeSeconds      float64   `json:"age_seconds"`
 	TimeoutSeconds  float64   `json:"timeout_seconds"`
 	Partitions      []string  `json:"partitions"`
-	// Prepared is the checkpoint that a commit completes, 0 where only an abort is safe.
+	// Prepared is the checkpoint that a commit of this transaction would complete. It is 0 if no
+	// prepared checkpoint is known for it. A commit is then not safe.
 	Prepared record.CheckpointID `json:"prepared_checkpoint"`
 	// Outcome of a transaction that the command has ended: committed or aborted.
 	Outcome string `json:"outcome,omitempty"`
@@ -69,9 +70,10 @@ func newTxnLine(t sidecar.JobTransaction, now time.Time) txnLine {
 	return line
 }
 
-// report describes the transactions in the list after. The list before has them from before a
-// commit or an abort, and is nil for weir txn list. A transaction that was open then counts as
-// committed if its checkpoint is committed by now, and otherwise as aborted.
+// report describes the job's transactions. The parameters list them before and after the command's
+// commit or abort. weir txn list changes nothing, and passes nil for the first. A transaction that
+// was open before the command counts as committed if its checkpoint is committed by now, and
+// otherwise as aborted.
 func (t *txnCommand) report(before, after *sidecar.TransactionList) txnReport {
 	now := time.Now()
 	r := txnReport{Job: t.conf.Job, Committed: after.Committed, Open: len(after.Open()), Transactions: []txnLine{}}

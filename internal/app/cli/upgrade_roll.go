@@ -44,7 +44,8 @@ type rollCommand struct {
 }
 
 // bind gives cmd its flags and its RunE, which loads the pipeline, opens the store and calls do. do
-// returns the document for --output json, which is also written after an error unless it is nil.
+// returns the document for --output json, or nil for none. The document is written even if do also
+// returns an error.
 func (r *rollCommand) bind(cmd *cobra.Command, do func(context.Context) (any, error)) *cobra.Command {
 	r.cmd = cmd
 	r.addFlags()
@@ -207,8 +208,10 @@ func (e *refusedStartError) Error() string {
 	return fmt.Sprintf("nothing is changed, because the job would refuse to start from %s: %v", e.from, e.cause)
 }
 
-// Option is the flag that overrides the refusal. The instances need it too.
+// Option returns the flag that overrides the refusal; see override. The user must give it to weir
+// run too, or the instances would refuse to start.
 func (e *refusedStartError) Option() string { return override("run", e.cause) }
 
-// OperatorDecides gives the exit status that the instances would have.
+// OperatorDecides marks the error as one that an administrator must resolve. The function status
+// tests for it, so that the command exits with exitDecide, as the instances would.
 func (e *refusedStartError) OperatorDecides() bool { return true }

@@ -21,7 +21,7 @@ import (
 // sampleRows is the length of an endless table in a run that must end.
 const sampleRows = 1000
 
-// Table is one reading of a table. One goroutine uses it.
+// Table generates the rows of one table in order, from the first. One goroutine uses it.
 type Table struct {
 	connector.Generator
 	name   string
@@ -112,7 +112,8 @@ func (t *Table) number(f *connector.Generated) string {
 	count.Add(count, big.NewInt(1))
 
 	n := new(big.Int)
-	for range count.BitLen()/64 + 2 { // the spare bits make the remainders equally likely
+	// n gets over 64 more random bits than count has, so that n modulo count has no noticeable bias.
+	for range count.BitLen()/64 + 2 {
 		n.Lsh(n, 64).Add(n, new(big.Int).SetUint64(t.random.Uint64()))
 	}
 	n.Mod(n, count).Add(n, f.Low)

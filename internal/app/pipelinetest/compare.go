@@ -11,8 +11,8 @@ import (
 )
 
 // keyID returns a text that is the same for equal keys. JSON objects and lists are compared by
-// value, and other keys by their bytes. The prefix = keeps those apart from JSON and from a nil
-// key.
+// value, and other keys by their bytes. The text of such another key starts with "=", so that it
+// cannot equal that of a JSON key or of a nil key.
 func keyID(key []byte) string {
 	if key == nil {
 		return ""
@@ -131,7 +131,7 @@ func (x expectation) align(got []record.Record, start int64) []pair {
 // maxDiffRecords is the number of differing records of one topic that a diff shows.
 const maxDiffRecords = 20
 
-// diff lists the pairs that differ, each after the equal pair before it.
+// diff lists the pairs that differ. If the pair before one is equal, it is shown too, as context.
 func diff(pairs []pair, want, got func(pair) string) string {
 	var b strings.Builder
 	count := 0
@@ -169,8 +169,8 @@ func (t *trial) checkStep(s *step, received map[*output][]record.Record) (failur
 			continue
 		}
 		// Point at the first expected record that differs, or else at the list of the output, or
-		// else at the step. An implied step is not in the file, so the message says which period it
-		// covers.
+		// else at the step. An implied step at the end of a list of steps (place.isStep) is not in
+		// the file, so the message says which period it covers.
 		line, when := s.line, ""
 		if w := pairs[first].want; w >= 0 {
 			line = x.records[w].node.Line

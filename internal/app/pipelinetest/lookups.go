@@ -8,8 +8,9 @@ import (
 	"github.com/weirstream/weir/internal/app/offline"
 )
 
-// parseLookups reads the key lookups, which has the rows of each database table. A test never reads
-// the real table. line is where a missing table is reported.
+// parseLookups reads the "lookups" section of the test file, which has the rows of each database
+// table that the pipeline looks up. A test never reads the real table. So it is a fault, reported
+// at line, if the section lacks a table for which the pipeline would connect to a database.
 func (p *parser) parseLookups(given entry, line int) {
 	lookups := offline.Lookups(&p.pipeline.spec)
 	var tables []string

@@ -25,8 +25,8 @@ func (p *parser) beside(name string) string {
 	return filepath.Join(filepath.Dir(p.path), name)
 }
 
-// parseSchemas reads the key schemas, which has a path or a list of paths for each name. It also
-// returns the line of each name.
+// parseSchemas reads the "schemas" section of the test file, which has a path or a list of paths
+// for each name of a source or a sink. It also returns the line of each name.
 func (p *parser) parseSchemas(schemas entry) (files schemaFiles, lines map[string]int) {
 	if !schemas.given() {
 		return nil, nil
@@ -45,8 +45,8 @@ func (p *parser) parseSchemas(schemas entry) (files schemaFiles, lines map[strin
 	return files, lines
 }
 
-// loadPipeline loads the pipeline that e names. files and lines are the results of parseSchemas.
-// The default is pipeline.yaml. A wrong schema file and a missing pipeline are mistakes in the test
+// loadPipeline loads the pipeline that e names, or pipeline.yaml by default. files and lines are
+// the results of parseSchemas. A wrong schema file and a missing pipeline are mistakes in the test
 // file, so they are reported with their line there.
 func (p *parser) loadPipeline(e entry, files schemaFiles, lines map[string]int, load loader) (err error) {
 	name, line := "pipeline.yaml", 1

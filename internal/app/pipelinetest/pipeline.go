@@ -27,15 +27,16 @@ type pipeline struct {
 
 // output is a topic that the pipeline writes.
 type output struct {
-	// name is that of the topic's first sink, or else the topic.
+	// name is the name of the first sink that writes the topic, or the topic's own name if no sink
+	// stands for it.
 	name, topic string
 	// formats are those that the topic's values may have.
 	formats []format.Format
 }
 
 // loadPipeline reads a pipeline with its schemas, which the caller must close. It replaces
-// functions by their stand-ins, and lists the outputs: first the topics of the sinks, and then the
-// others, such as dead-letter topics.
+// functions by their stand-ins, which return the answers that the test file lists. It also lists
+// the outputs: first the topics of the sinks, and then the others, such as dead-letter topics.
 func loadPipeline(ctx context.Context, s setup, verbs *topology.Registry) (*pipeline, error) {
 	var names []string
 	var functions []invoke.Function
@@ -60,6 +61,8 @@ func loadPipeline(ctx context.Context, s setup, verbs *topology.Registry) (*pipe
 	}
 	p := &pipeline{spec: local.Config.Spec, verbs: verbs, schemas: schemas, graph: local.Config.Graph}
 	p.views = local.Config.ScriptViews()
+	// A test sends the records of every source itself, even of one that a real job fills from a
+	// file or a database.
 	p.withoutFills()
 	for _, sink := range p.graph.Sinks {
 		for _, topic := range sink.NamedTopics() {
@@ -72,7 +75,8 @@ func loadPipeline(ctx context.Context, s setup, verbs *topology.Registry) (*pipe
 		if other := p.output(topic); other != nil && other.topic != topic {
 			name = topicPrefix + topic
 		}
-		// A rejected record has the format in which an operator received it.
+		// A topic without a sink, such as a dead-letter topic, has no format yet. It gets each
+		// record in the format in which an operator received it, so several are possible.
 		if o := p.addOutput(name, topic); len(o.formats) == 0 {
 			o.formats = []format.Format{format.JSON, format.String, format.Int64}
 		}
@@ -80,7 +84,8 @@ func loadPipeline(ctx context.Context, s setup, verbs *topology.Registry) (*pipe
 	return p, nil
 }
 
-// topicPrefix marks the name of a topic, in case a sink for another topic has that name.
+// topicPrefix lets a test name a topic unambiguously. If a sink "a" writes the topic "b", then "a"
+// means that sink, and a topic called "a" is written "topic/a".
 const topicPrefix = "topic/"
 
 // addOutput returns the output for a topic. If there is none yet, it adds one with the given name.
@@ -115,8 +120,9 @@ func (p *pipeline) outputNames() (names []string) {
 	return names
 }
 
-// compile returns a new graph, so that memory which a verb allocates when it compiles is lost in a
-// crash, as it is in a real one.
+// compile returns a new graph for one attempt. A verb may keep data in memory that it allocates
+// when it is compiled. With a shared graph, that data would survive a simulated crash, although a
+// real crash loses it.
 func (p *pipeline) compile(ctx context.Context, spec topology.Spec) (*topology.Graph, error) {
 	return p.schemas.Compile(ctx, p.verbs, spec)
 }

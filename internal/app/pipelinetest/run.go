@@ -11,7 +11,8 @@ import (
 	"github.com/weirstream/weir/task"
 )
 
-// mode tells what happens after each record. Every mode takes a checkpoint after each step.
+// mode tells what happens after each record. Each mode does all that the previous one does, and
+// plain does nothing. In every mode, a checkpoint is taken after each step.
 type mode uint8
 
 const (
@@ -72,7 +73,9 @@ func (t *trial) execute(ctx context.Context, m mode) (*outcome, error) {
 	r.job, err = offline.Start(offline.Options{
 		Graph: graph, Partitions: t.partitions, Start: time.UnixMilli(t.timeline.start), IdleByWaiting: true, Scripted: true,
 		EveryUpdate: t.everyUpdate, NetsCopies: t.netsCopies,
-		Unmerged: true, // a later record must not hide an invalid row
+		// If the changes of a row were merged, a later record could replace an invalid row before
+		// its error shows.
+		Unmerged: true,
 	})
 	if err != nil {
 		return nil, err
@@ -132,8 +135,9 @@ func (r *run) step(ctx context.Context, s *step) error {
 	}
 }
 
-// advance moves the clock. The clock of a processing-time TTL moves only between two checkpoints, and
-// by less than the TTL each time, so the wait has a checkpoint at its start, middle and end.
+// advance moves the clock by d. A processing-time TTL counts only the time between two checkpoints,
+// and counts less than one TTL for each such interval. A single interval could thus never expire a
+// key, so the wait has a checkpoint at its start, middle and end.
 func (r *run) advance(ctx context.Context, d time.Duration) error {
 	half := (d / 2).Truncate(time.Millisecond)
 	for _, part := range []time.Duration{0, half, d - half} {
@@ -147,8 +151,9 @@ func (r *run) advance(ctx context.Context, d time.Duration) error {
 	return r.disturb(ctx)
 }
 
-// send appends all records before the job reads the first. No partition with a record in the step is
-// idle meanwhile, and tables count the records of the first step as their initial content.
+// send first appends all records of a step to their topics, and then lets the job read them one at
+// a time. Appending them first has two effects. A partition whose record is yet to be read does not
+// become idle. And a table counts all its records of the first step as its initial content.
 func (r *run) send(ctx context.Context, inputs []input) error {
 	clocks, now := make([]int64, len(inputs)), r.job.Now().UnixMilli()
 	for i := range inputs {
@@ -174,8 +179,9 @@ func (r *run) send(ctx context.Context, inputs []input) error {
 	return r.job.Commit(ctx)
 }
 
-// disturb does what the mode demands after a record. A row that fails gets a checkpoint in any mode, so that
-// the next record cannot hide its error.
+// disturb does what the mode demands after a record. The job holds the error of a table's row back
+// until the next checkpoint, and drops it if a later version replaces the row first. So disturb
+// takes a checkpoint in any mode if the job holds an error.
 func (r *run) disturb(ctx context.Context) (err error) {
 	if r.mode == plain && !r.job.HoldsErrors() {
 		return nil
@@ -196,6 +202,7 @@ func (r *run) disturb(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	// Processing time pauses from a crash until the next checkpoint.
+	// After a crash, processing time stands still until the next checkpoint. Take one now, so that
+	// no time is lost compared with a run without crashes.
 	return r.job.Commit(ctx)
 }

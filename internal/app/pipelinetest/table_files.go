@@ -6,9 +6,9 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// parseFiles reads the key files. A source may read its rows from a file instead of a topic, and
-// this key gives it another file for the tests. parseFiles changes the path in the pipeline's Spec,
-// from which each run compiles its graph.
+// parseFiles reads the "files" section of the test file. A source may read its rows from a file
+// instead of a topic, and this section gives it another file for the tests. parseFiles changes the
+// path in the pipeline's Spec, from which each run compiles its graph.
 func (p *parser) parseFiles(files entry) {
 	if !files.given() {
 		return

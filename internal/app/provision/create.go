@@ -43,7 +43,7 @@ func (t *Topic) create(ctx context.Context, cluster *kafka.Cluster, o Options) e
 	case checkpoints:
 		err = kafkastore.CreateTopic(ctx, cluster, topic)
 	case ledger:
-		_, err = ledgertopic.Create(ctx, cluster, topic) // t.Config shows the accepted settings
+		_, err = ledgertopic.Create(ctx, cluster, topic) // it deletes refused settings from config
 	default:
 		t.Warnings, err = createWithFallback(ctx, cluster, topic, o.Config)
 	}

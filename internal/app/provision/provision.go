@@ -54,8 +54,8 @@ type Topic struct {
 }
 
 // Plan returns the topics of g, with the settings that the missing ones would get. o.Config
-// overrides the default settings. The topic of a source with the key fill, which the job fills
-// itself, always gets one partition and the settings of package fill.
+// overrides the default settings. If a source has "fill:" in the pipeline file, the job itself writes
+// its topic. That topic always gets one partition and the settings of package fill.
 func Plan(ctx context.Context, cluster *kafka.Cluster, g *topology.Graph, o Options) ([]Topic, error) {
 	var existing []string
 	if g.HasPatterns() || g.HasSinkPatterns() {
@@ -78,7 +78,8 @@ func Plan(ctx context.Context, cluster *kafka.Cluster, g *topology.Graph, o Opti
 	for i := range topics {
 		if t := &topics[i]; t.State == Missing {
 			t.Partitions, t.ReplicationFactor = partitions, o.ReplicationFactor
-			if o.Config[maxCompactionLag] != "" { // Kafka refuses a minimum above it
+			// Kafka would refuse the topic if the default minimum lag exceeded the user's maximum.
+			if o.Config[maxCompactionLag] != "" {
 				delete(t.Config, minCompactionLag)
 			}
 			maps.Copy(t.Config, o.Config)
@@ -98,7 +99,8 @@ func Plan(ctx context.Context, cluster *kafka.Cluster, g *topology.Graph, o Opti
 }
 
 // ownTopics returns the topic of the checkpoint store and the ledger. Only their replication can be
-// chosen. Without a choice the ledger is left to the job, which derives one from the brokers.
+// chosen. If the user has not chosen it, the ledger is left out: the job then creates it, with a
+// replication that suits the brokers.
 func ownTopics(o Options) (topics []Topic) {
 	const minInSync = "min.insync.replicas"
 	inSync, hasInSync := o.Config[minInSync]

@@ -18,8 +18,9 @@ const (
 	ledger      = "ledger"
 )
 
-// tombstoneRetention is a week in milliseconds. A database may then be behind for as long as Kafka's
-// default retention allows on a topic without compaction.
+// tombstoneRetention is a week in milliseconds. A sink that copies the topic to a database misses
+// deletes if it falls further behind than that. A week matches Kafka's default retention.ms, which
+// sets the same limit on a topic without compaction.
 const tombstoneRetention = "604800000"
 
 const (
@@ -28,8 +29,8 @@ const (
 	deleteRetention  = "delete.retention.ms"
 )
 
-// rollbackPeriod is three days in milliseconds. For that long, compaction keeps the rows that a
-// deployment has replaced, so that a rollback can write them again.
+// rollbackPeriod is three days in milliseconds. For that long, compaction keeps the older values of
+// each key. If a faulty pipeline has overwritten them, a rollback can then write them again.
 const rollbackPeriod = "259200000"
 
 // wanted returns the topics that g names, and those of existing that its patterns match. Each
@@ -65,8 +66,8 @@ func wanted(g *topology.Graph, existing, upserts []string) (topics []Topic) {
 	return topics
 }
 
-// sinksOfDeclaredViews returns the sinks that write the topics of the views which the pipeline asks
-// for. Those topics hold tables.
+// sinksOfDeclaredViews returns the sinks that write the topics of declared views: those that the
+// pipeline asks to have loaded before their first read. Those topics hold tables.
 func sinksOfDeclaredViews(g *topology.Graph) (sinks []string) {
 	for _, v := range topology.ViewsOf(g) {
 		if v.Declared {
@@ -76,7 +77,9 @@ func sinksOfDeclaredViews(g *topology.Graph) (sinks []string) {
 	return sinks
 }
 
-// retentionMargin lets a topic outlast its view. The record of an open window is older than the window's end.
+// retentionMargin is how much longer a topic keeps its records than its view needs them. Kafka counts
+// from a record's timestamp, and the view from a time in the row. That time can be later, as when it
+// is the end of a window that was still open.
 const retentionMargin = 7 * 24 * time.Hour
 
 // viewRetention returns how long the views of a topic need its rows, or 0 for forever. The result

@@ -29,7 +29,8 @@ var (
 // comma.
 const decimalMarks = ".,"
 
-// cells finds out whether a CSV column that has more than plain numbers is still numeric.
+// cells collects what the sampled cells of one CSV column look like. That tells whether the column
+// is numeric although some cells are not plain numbers.
 type cells struct {
 	byMark [len(decimalMarks)]reading
 	// filled counts the cells that are no placeholders, and amounts those that look like numbers.
@@ -53,7 +54,8 @@ func cellText(value []byte) []byte {
 	return value[1 : len(value)-1]
 }
 
-// asNumber returns a cell with a decimal point, and reports whether it is a number.
+// asNumber rewrites a cell whose decimal mark is mark as a plain number, such as 1.234,5 as 1234.5.
+// It reports whether the cell is a number.
 func asNumber(text []byte, mark byte) ([]byte, bool) {
 	plain, ok := numbertext.WithPoint(text, mark)
 	return plain, ok && plainNumber.Match(plain)
@@ -155,7 +157,8 @@ func (n *notation) warn(column, format string, args ...any) {
 	n.warnings = append(n.warnings, "the column "+column+" "+fmt.Sprintf(format, args...))
 }
 
-// warnOfMarks shows how a cell is read, because 1,2 may also be a list.
+// warnOfMarks warns that a column is read as numbers, with one cell as an example. That guess may
+// be wrong: 1,2 may also be a list.
 func (n *notation) warnOfMarks(column, cell string, mark byte) {
 	marks := "marks between thousands"
 	if mark == ',' {

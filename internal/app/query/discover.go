@@ -24,7 +24,9 @@ type inputs struct {
 	// topics has each topic as the run first saw it, so that all passes end at the same offsets.
 	topics map[string]*topic
 	views  jobViews
-	// failure is the first error during the check that is no mistake in the script.
+	// failure is the first error, while the script is checked, that the user cannot fix in the
+	// script or the command line, such as an unreachable broker. Errors that the user can fix there
+	// have the type mistake.
 	failure error
 	// inserted has the rows that the script inserts into each table in memory, by the table's
 	// position in the script. An entry is nil while its rows are being computed; see runInserts.
@@ -82,7 +84,8 @@ func (in *inputs) fileOf(ctx context.Context, t *tabledef.Table) (*Input, error)
 	return view.input(ctx)
 }
 
-// note returns err, and keeps it in in.failure if it is the first error that is no mistake.
+// note returns err, and keeps it in in.failure if it is the first error that does not have the type
+// mistake.
 func (in *inputs) note(err error) error {
 	if in.failure == nil && !errors.As(err, new(mistake)) {
 		in.failure = err
@@ -106,7 +109,8 @@ func (in *inputs) topic(ctx context.Context, name string) (t *topic, err error) 
 // dir returns the directory of the script.
 func (in *inputs) dir() string { return filepath.Dir(in.Parts[0].Name) }
 
-// topicOf returns the topic of a table that has no file.
+// topicOf returns the topic of a table that has no file. If t.File is set nevertheless, it names a
+// topic that is read like a file.
 func (in *inputs) topicOf(ctx context.Context, t *tabledef.Table) (*topic, error) {
 	switch {
 	case t.File != "":
@@ -187,7 +191,8 @@ func (in *inputs) open(ctx context.Context, rows *fill.Input, table *tabledef.Ta
 		return nil, err
 	}
 	if file != nil {
-		// Without Final, the rows of a stream are shown as they arrive.
+		// Final asks for only the rows that remain at the end. Without it, the rows of a stream are
+		// shown as they arrive.
 		f.live = f.live || file.pipe != nil && !in.Final
 		r, err := newFileReader(file, fieldNames(table))
 		r.keyed = table.LineKey != nil

@@ -71,7 +71,10 @@ func (s *session) explain(ctx context.Context) error {
 const keyOrderNote = "# Rule order_lookup: lookups keep the order of each Kafka key, as in a new job\n" +
 	"# For a job that has started without that, explain it with SET 'weir.order' = 'arrival'\n"
 
-// inKeyOrder returns the form of a pipeline whose lookups keep the order of declared keys, or nil.
+// inKeyOrder returns the pipeline that a new job runs in place of written if a lookup would reorder
+// the records of a Kafka key ('key.fields'), and otherwise nil. In that pipeline, such a lookup is a
+// broadcast: the table is copied to the subtasks, so the records of a key stay together and in order.
+// See key_order.go in package lower.
 func (s *session) inKeyOrder(written *lower.Pipeline) (*lower.Pipeline, *config.Config) {
 	if written.LookupsToOrder == nil {
 		return nil, nil
@@ -83,8 +86,8 @@ func (s *session) inKeyOrder(written *lower.Pipeline) (*lower.Pipeline, *config.
 		return nil, nil
 	}
 
-	// A lookup to which the rule key_lookup does not apply stays a broadcast. The new form is used
-	// only if no such lookup is left.
+	// The optimizer rule key_lookup lets such a broadcast still find each row by its key. The new form
+	// is used only if that rule applies to all of these lookups.
 	broadcasts := slices.Clone(p.LookupsToOrder)
 	for _, note := range c.Graph.Explain().Rules {
 		broadcasts = slices.DeleteFunc(broadcasts, func(name string) bool {

@@ -22,9 +22,10 @@ type reader interface {
 	// fill queues a bounded number of records in the hungry lanes, which are those whose next batch
 	// may still grow. It does not wait for new records.
 	fill(ctx context.Context, now time.Time) error
-	// place tells where a record comes from.
+	// place describes where a record comes from, for a message.
 	place(partition int32, offset int64) string
-	// share returns the part of the initial content that has been read, or unknownShare.
+	// share returns the fraction of the initial content that has been read, or unknownShare. The
+	// initial content is what the source had at the start of the query.
 	share() float64
 	close()
 }
@@ -41,8 +42,9 @@ type feedSource struct {
 // feed is the task.Source of a query. Its sources are in the order of the plan.
 //
 // The job runs in rounds, in which it takes records from the lanes. Unless the feed is live, a
-// round has one chunk of each lane, and waits until all those chunks are whole. The order of the
-// records then depends on the content of the inputs alone, and not on their speed.
+// round has one chunk of each lane, and waits until all those chunks are whole, which means that
+// each is full or is the last of its lane. The order of the records then depends on the content of
+// the inputs alone, and not on their speed.
 //
 // A query has two phases, and the parameter loading is true in the first. In that phase it reads
 // only the tables of lookups (lower.Source.Loaded), up to the end that they had at the start. In
@@ -52,7 +54,8 @@ type feed struct {
 	// now is the clock of the job. It moves only if live is true, so that files give the same
 	// changes in every run.
 	now time.Time
-	// live is true with a stream or a topic that is followed, and endless with such a topic.
+	// live is true if the query waits for further records of an input, such as a stream or a topic.
+	// endless is true if an input never ends, as a topic that is read without an end offset.
 	live, endless bool
 	// records and batches count what the job has polled.
 	records, batches int64
@@ -209,7 +212,8 @@ func (f *feed) Seen(at record.SourcePartition) time.Duration {
 	return f.now.Sub(time.Unix(0, 0))
 }
 
-// End implements task.ClockedSource.
+// End implements task.ClockedSource. The end of a lane that has ended is never beyond what its
+// reader has fetched, because no further record will come.
 func (f *feed) End(at record.SourcePartition) (offset int64, known bool) {
 	l := f.lane(at)
 	if l.ended {

@@ -26,8 +26,8 @@ type fileReader struct {
 	notation notation
 	// keyed is true for a table with a PRIMARY KEY.
 	keyed bool
-	// jumps has the last rows that do not start one line after their predecessor. line is that of
-	// the last row.
+	// jumps has an entry for each row that does not start on the line after the previous row, up to
+	// the newest maxJumps. line is the line on which the latest row starts.
 	jumps []jump
 	line  int
 	// damage has the causes of the first damaged rows, by offset. A damaged row is one that the
@@ -46,7 +46,9 @@ type jump struct {
 
 func newFileReader(in *Input, declared []string) (*fileReader, error) {
 	p, err := in.start(declared)
-	// The end lies beyond all rows, so that the whole file is the initial content of a table.
+	// The number of rows is not known yet, so the lane gets an end offset beyond any row. The job
+	// takes all records before that offset as the initial content of a table, which is thus the
+	// whole file.
 	r := &fileReader{pass: p, in: in, lane: lane{end: math.MaxInt64 / 2}, line: -1, damage: map[int64]error{}}
 	if in.pipe != nil {
 		r.lane.arrived = in.pipe.arrived
@@ -83,9 +85,10 @@ func (f *fileReader) fill(_ context.Context, now time.Time) error {
 	return nil
 }
 
-// valueOf returns the value of the record for a row. The rows of a fill section are values already.
-// In other rows, the numbers of CSV cells are made plain, and a table with a key gets the field
-// that tells whether the line deletes its row.
+// valueOf returns the value of the record for a row. Rows that come from the section fill of a
+// source (package fill) need no conversion. In other rows, CSV numbers in a notation such as
+// decimal commas are rewritten as plain numbers, and a table with a key gets the field that tells
+// whether the line deletes its row.
 func (f *fileReader) valueOf(r rowfile.Row) ([]byte, error) {
 	if f.in.filled != nil {
 		return r.Value, nil

@@ -25,8 +25,8 @@ type Input struct {
 	name string
 	warn func(string)
 	// One of content, pipe and filled is set. content is for a file, and returns its bytes from the
-	// beginning, and their count. pipe is for a stream. filled yields the rows of a source's fill
-	// section (package fill).
+	// beginning, and their count. pipe is for a stream. filled yields the rows with which a job would
+	// fill the topic of a source that has the key fill, such as constant rows (package fill).
 	content func() (io.ReadCloser, int64, error)
 	pipe    *pipe
 	filled  iter.Seq2[rowfile.Row, error]
@@ -36,9 +36,9 @@ type Input struct {
 	warned   bool
 }
 
-// ReadFile returns the input for a JSON or CSV file, which each query reads as it goes. stream
-// replaces the file unless it is nil, and path is then only a name for messages. A stream that has
-// ReadAt and Size can be read any number of times, like a regular file.
+// ReadFile returns the input for a JSON or CSV file, which each query reads as it goes. If stream
+// is not nil, it is read instead of the file, and path is only a name for messages. A stream that
+// has ReadAt and Size can be read any number of times, like a regular file.
 func ReadFile(path string, stream io.Reader, warn func(string)) (*Input, error) {
 	in := &Input{name: path, warn: warn}
 	if sized, ok := stream.(interface {
@@ -70,7 +70,7 @@ func ReadFile(path string, stream io.Reader, warn func(string)) (*Input, error) 
 	return in, nil
 }
 
-// Close stops the reading of a stream within a chunk.
+// Close tells the goroutine that reads a stream to stop. It may read up to one more chunk first.
 func (in *Input) Close() {
 	if in.pipe != nil {
 		close(in.pipe.closed)
@@ -178,7 +178,9 @@ func (in *Input) columns(ctx context.Context, patient bool) ([]syntax.ColumnDef,
 		}
 		for _, r := range chunk {
 			s.add(r.Value, r.Untyped)
-			if s.full() { // the chunks of a stream vary from run to run
+			// The sample ends at a row and not at the end of a chunk. The chunks of a stream vary from
+			// run to run, and the inferred columns must not vary with them.
+			if s.full() {
 				return s.result(), nil
 			}
 		}

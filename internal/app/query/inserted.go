@@ -29,7 +29,7 @@ func (r *insertedRows) Write(p []byte) (int, error) {
 
 // runInserts computes the rows of t, if that table is in memory and has no rows yet. Each INSERT
 // runs to its end as a query of its own, which calls runInserts for the tables that it reads. The
-// nil entry in inserted detects a cycle among them.
+// entry of t in s.inputs.inserted is nil meanwhile, so a call that finds a nil entry is in a cycle.
 func (s *session) runInserts(ctx context.Context, t *tabledef.Table) (err error) {
 	if t == nil || !t.InMemory {
 		return nil
@@ -43,7 +43,7 @@ func (s *session) runInserts(ctx context.Context, t *tabledef.Table) (err error)
 
 	var rows insertedRows
 	for _, out := range s.script.Inserts {
-		if out.Target.Origin != t.Origin {
+		if out.Target.Origin != t.Origin { // Origin identifies a table, also after ALTER TABLE
 			continue
 		}
 		if out.Metadata != nil {

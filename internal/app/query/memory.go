@@ -21,8 +21,9 @@ const (
 	memoryInterval = 20 * time.Millisecond
 )
 
-// limitMemory calls work, and ends its context if the live heap outgrows half of the limit. A limit
-// of 0 is the default. A goroutine watches the heap, because in a join one round can fill it.
+// limitMemory calls work, and ends its context if the live heap outgrows half of the limit. If
+// configured is 0, memoryLimit chooses the limit. A goroutine watches the heap, because a check
+// between batches could come too late: in a join, the results of one batch can fill the memory.
 func limitMemory(ctx context.Context, configured config.Size, work func(context.Context) error) error {
 	limit := memoryLimit(configured)
 	ctx, cancel := context.WithCancelCause(ctx)

@@ -23,7 +23,8 @@ type result interface {
 	show(notes []string) error
 	// complete reports whether further input cannot change the result.
 	complete() bool
-	// stop frees the terminal for messages. finish prints the rest of the result.
+	// stop ends a display that updates in place, so that messages can be written to the terminal.
+	// finish prints the rest of the result.
 	stop()
 	finish() error
 }
@@ -31,8 +32,9 @@ type result interface {
 // inPlace reports whether the result is a table that updates in place.
 func (e *execution) inPlace() bool { return e.Screen != nil && e.feed.live && !e.JSON }
 
-// newResult chooses how the result is printed. With Final, rows are held until the end if they can
-// change or need sorting, or if the query may run again because of an empty aggregate; see
+// newResult chooses how the result is printed. With the option Final, the query stops at the current
+// end of its input, and prints only the rows that remain then. Rows are then held until the end if
+// they can change or need sorting, or if the query may run again because of an empty aggregate; see
 // session.answer.
 func (e *execution) newResult() result {
 	out := e.script.Last[0]

@@ -38,7 +38,8 @@ import (
 type Part struct {
 	Name string
 	Text syntax.Source
-	// lines and columns count what precedes Text in its file and in its first line.
+	// lines is the number of lines before Text in its file, and columns is the number of columns
+	// before Text in its first line.
 	lines, columns int
 }
 
@@ -79,7 +80,8 @@ type Options struct {
 	JSON bool
 	Out  io.Writer
 	Warn func(string)
-	// Screen is set if Out is a terminal. The table of a query that follows then updates in place.
+	// Screen is set if Out is a terminal. A query that follows its topics then redraws its table in
+	// place.
 	Screen display.Size
 	// Progress is the terminal that shows the progress of a long query, or nil.
 	Progress io.Writer
@@ -112,7 +114,8 @@ type session struct {
 	ordersLookups bool
 }
 
-// separator ends a comment and a statement between two parts.
+// separator stands between two parts. If the first part ends within a line comment or without a
+// semicolon, the newline and the semicolon keep it from running into the next part.
 const separator = "\n;\n"
 
 // Run runs a script. A mistake in it is a *config.InvalidError, and a record error is a *RecordError.
@@ -143,8 +146,9 @@ func Describe(ctx context.Context, o Options) (map[string][]check.DescribedColum
 
 func (s *session) close() { s.inputs.views.close() }
 
-// newSession checks the script. A run may check it several times with different rules for asText
-// (see checked), and those sessions share views and topics.
+// newSession checks the script. asText selects the sampled times and nested values that are treated
+// as strings. A run may check the script several times with different such rules (see checked), and
+// those sessions share views and topics.
 func newSession(ctx context.Context, o Options, views jobViews, topics map[string]*topic, asText textRule) *session {
 	s := &session{Options: o, text: o.Parts[0].Text, inputs: inputs{
 		Options: &o, topics: topics, views: views, inserted: map[syntax.Pos]*Input{}, started: time.Now(),
@@ -153,6 +157,7 @@ func newSession(ctx context.Context, o Options, views jobViews, topics map[strin
 	for _, part := range o.Parts[1:] {
 		s.text += separator + part.Text
 	}
+	// A script that asks for batch mode is run as with Options.Final.
 	if connector.IsBatch(s.text) {
 		o.Final, s.Final = true, true
 	}
@@ -203,8 +208,9 @@ func (s *session) flush() error {
 	return nil
 }
 
-// compile lowers the last statement, and loads the result as any pipeline file is loaded. Without
-// local, an error in an option is only a warning, because it may need another environment.
+// compile lowers the last statement, and loads the result as any pipeline file is loaded. local is
+// nil for EXPLAIN. An error in an option is then only a warning, because the option may be valid in
+// the environment in which the job will run.
 func (s *session) compile(local *lower.Local) (*lower.Pipeline, *config.Config, error) {
 	p := lower.Lower(lower.Options{
 		Text: s.text, Script: s.script, Outputs: s.script.Last, Job: "query", Local: local, InKeyOrder: s.ordersLookups,

@@ -13,20 +13,23 @@ import (
 // The limits of the sample of a file.
 const sampleRows, sampleBytes = 20_000, 8 << 20
 
-// maxFound is above the limit for the columns of a table, so that the check reports the excess.
+// maxFound limits the inferred columns. It is above the most columns that a table may have, so that
+// too many columns cause an error from the SQL checker, instead of being left out silently.
 const maxFound = 2000
 
 // columnName matches the names of the members that become columns.
 var columnName = regexp.MustCompile(`^[^\pC\pZ]+( +[^\pC\pZ]+)*$`)
 
 // sample infers columns from JSON objects, in the order in which their members first occur.
-// columns, shapes and cells have an element for each column, and index has its position by name.
+// columns, shapes and cells have an element for each column, and index has its position by name. A
+// shape finds the type that holds all values of its column.
 type sample struct {
 	rows, size int
 	columns    []syntax.ColumnDef
 	shapes     []shape
 	index      map[string]int
-	// cells is used for CSV only. result derives notation from it.
+	// cells is used for CSV only, to find the numeric columns that have more than plain numbers. The
+	// method result derives notation from it, which tells how the file writes its numbers.
 	cells    []cells
 	notation notation
 }

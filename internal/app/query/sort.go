@@ -21,13 +21,14 @@ type sortable struct {
 	values []row.Value
 }
 
-// cutValues splits a row into the values of ORDER BY, which are in its last column by, and the
-// object without that column.
+// cutValues splits a row into the values of ORDER BY and the object without them. by is the last
+// column of the row, which has those values. The query's own sink has written that list, so errors
+// of parsing it need no handling.
 func cutValues(object []byte, by relation.Column) sortable {
 	name := []byte(`,"` + by.Field + `":`)
 	at := bytes.LastIndex(object, name)
 	s := sortable{object: append(object[:at:at], '}')}
-	_ = lazyjson.Elements(object[at+len(name):len(object)-1], func(text []byte) error { // the sink has written the list
+	_ = lazyjson.Elements(object[at+len(name):len(object)-1], func(text []byte) error {
 		v, _ := row.FromJSON(text)
 		if by.Value.Args[len(s.values)].Type.Kind == types.Decimal {
 			v, _ = v.As(row.Decimal)

@@ -23,9 +23,9 @@ const partitionCheck = 10 * time.Second
 type topicReader struct {
 	*topic
 	table *tabledef.Table
-	// follow is true if the reader waits for new records, instead of ending with spans.
+	// follow is true if the reader waits for new records, instead of stopping at the ends of spans.
 	follow bool
-	// spans has the initial content of each partition.
+	// spans has, for each partition, the range of offsets to read that existed when the query began.
 	spans      []scan.Span
 	partitions []*lane
 	// keys and values are nil for a format without schemas.
@@ -36,9 +36,10 @@ type topicReader struct {
 	startsLater bool
 }
 
-// newTopicReader returns the reader of a table's topic. follow is true for a query without Final. A
-// table with a bound ('scan.bounded.mode') ends there even so. The start at the latest offset
-// applies only with follow, since the query would otherwise read nothing.
+// newTopicReader returns the reader of a table's topic. follow is true unless the query stops at the
+// current end of its topics (the option Final). A table with a bound ('scan.bounded.mode') ends there
+// even so. The start at the latest offset applies only with follow, since the query would otherwise
+// read nothing.
 func newTopicReader(ctx context.Context, t *topic, table *tabledef.Table, follow bool) (reader, error) {
 	r := &topicReader{topic: t, table: table, follow: follow && table.Until == "", checked: time.Now()}
 	if err := r.openDecoders(ctx); err != nil {
@@ -108,9 +109,9 @@ func (r *topicReader) findSpans(ctx context.Context) (err error) {
 func (r *topicReader) lanes() []*lane { return r.partitions }
 func (*topicReader) close()           {}
 
-// fill fetches once for the lanes that need records, and queues them. For a topic that is followed,
-// it also notes whether the fetch has reached the end of each partition, which the job needs to
-// find idle partitions.
+// fill fetches once for the lanes that need records (hungry), and queues the records. For a topic
+// that is followed, it also notes whether the fetch has reached the end of each partition. The job
+// needs that to find idle partitions: l.sight measures how long a partition was seen at its end.
 func (r *topicReader) fill(ctx context.Context, now time.Time) error {
 	wanted := make([]scan.Span, len(r.partitions))
 	for p, l := range r.partitions {
@@ -154,7 +155,9 @@ func (r *topicReader) enqueue(ctx context.Context, records []*scan.Record) error
 		}
 	}
 	for _, in := range records {
-		if in.Value == nil && r.table.Format == "" { // a table without options expects no tombstones
+		// Format is empty for a table that is declared without options. Nothing says that a tombstone
+		// deletes a row of such a table, so it is skipped.
+		if in.Value == nil && r.table.Format == "" {
 			continue
 		}
 		key, err := r.decode(r.keys, in, in.Key)
@@ -185,7 +188,8 @@ func (r *topicReader) decode(decoder *tail.Decoder, in *scan.Record, data []byte
 		return d.Bytes, nil
 	}
 	if policy := r.table.SourceKey("on_error"); policy != "" && policy != "fail" {
-		return []byte{0}, nil // no JSON, so the job applies the policy and counts the record
+		// Pass invalid JSON on purpose, so that the job applies on_error and counts the record.
+		return []byte{0}, nil
 	}
 	message := fmt.Sprintf("the record at %s fails: %v", r.place(in.Partition, in.Offset), d.Err)
 	return nil, &RecordError{config.Fault{Place: r.table.Name, Message: message}, r.tailCommand(in.Partition, in.Offset)}
@@ -208,6 +212,7 @@ func (r *topicReader) place(partition int32, offset int64) string {
 	return fmt.Sprintf("offset %d of %s-%d", offset, r.Name, partition)
 }
 
+// share returns the fraction of the offsets in r.spans that the job has read, from 0 to 1.
 func (r *topicReader) share() float64 {
 	var left, all int64
 	for p, s := range r.spans {

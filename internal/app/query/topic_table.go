@@ -16,8 +16,8 @@ type topicTable struct {
 }
 
 // tableOf returns the statement that SHOW CREATE TABLE prints for a compacted topic, and nil for a
-// topic that is read as a stream. The times and nested values among the columns may become strings,
-// like those of any sample; see sampled.
+// topic that is read as a stream. The columns are inferred from a sample, so a time or a nested
+// value gets the type STRING if the script treats it as text; see sampled.
 func (in *inputs) tableOf(ctx context.Context, t *topic) (_ *syntax.CreateTable, warnings []string) {
 	if t.table == nil {
 		t.table = t.readTable(ctx)

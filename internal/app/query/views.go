@@ -18,10 +18,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// staleAge is the age of a view from which a query warns.
+// staleAge is how old the checkpoint of a view must be for a query to warn that the view is stale.
 const staleAge = time.Minute
 
-// ViewNames returns the names under which Job serves views.
+// ViewNames returns the names of the views that the running job o.Job serves, including aliases.
 func (o Options) ViewNames(ctx context.Context) ([]string, error) {
 	views, err := findViews(ctx, o)
 	return slices.Collect(maps.Keys(views)), err
@@ -68,7 +68,9 @@ func (views jobViews) unknown(name string) error {
 func (views jobViews) close() {
 	for _, view := range views {
 		if view.file != nil {
-			_ = view.file.Close() // the file is deleted, and an alias closes it again
+			// An error does not matter: the file is deleted already, and a view with an alias is in
+			// the map twice, so that its second Close fails.
+			_ = view.file.Close()
 		}
 	}
 }

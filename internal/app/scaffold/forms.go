@@ -10,10 +10,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// forms is a set of the ways in which the sampled values of a column are written, as far as its
-// type does not keep that. For example, a TIMESTAMP may come from a string with a T, from one with
-// a space, or from a number. The generated job restores the form where it can (inSampledForm), and
-// the script has a comment where it cannot (changes).
+// forms is a set of the ways in which the sampled values of a column are written. Converting a
+// value to the column's SQL type loses its form. For example, a TIMESTAMP may come from a string with
+// a T, from one with a space, or from a number. The generated job restores the form where it can
+// (inSampledForm), and the script has a comment where it cannot (column.changes).
 type forms uint8
 
 const (
@@ -94,7 +94,7 @@ func formsOfParts(value []byte, t types.Type) (all forms) {
 	return all
 }
 
-// changes describes what no query can restore of the values of c.
+// changes describes the ways in which the type of c alters its values, and which no query can undo.
 func (c column) changes() (list []string) {
 	if c.forms.has(unlistedMember) {
 		list = append(list, "lacks members whose names are rare or may be data")
@@ -117,7 +117,8 @@ func (c column) changes() (list []string) {
 func (c column) isOnlyDecimalText() bool { return c.forms == decimalAsText && !c.Type.IsNested() }
 
 // writesT reports whether the generated job, which copies the topic, writes a T between the date
-// and the hour.
+// and the hour. One option decides that for all columns, so a column whose samples have a space
+// must then be converted back.
 func (t *Table) writesT() bool {
 	return slices.ContainsFunc(t.columns, func(c column) bool { return c.forms.has(timeWithT) })
 }

@@ -67,7 +67,8 @@ func (s *seen) countsSince1970(unit time.Duration) bool {
 }
 
 // sqlType returns a type that holds all sampled values. STRING holds any value. depth counts the
-// objects and arrays around the values. See seen.kinds for the letters.
+// objects and arrays around the values. In kinds, b stands for a boolean, n for a number, s for a
+// string, and o for an object or an array.
 func (s *seen) sqlType(depth int) types.Type {
 	slices.Sort(s.kinds)
 	switch kinds := string(s.kinds); {
@@ -77,7 +78,8 @@ func (s *seen) sqlType(depth int) types.Type {
 		return types.Of(types.BigInt)
 	case kinds == "n":
 		return s.numberType(types.Double)
-	// The field is an amount of money that is written in quotes, at least sometimes.
+	// The field is an amount of money that is written in quotes, at least sometimes: its name suggests
+	// money, and each of its strings is a decimal number (not words).
 	case (kinds == "s" || kinds == "ns") && !s.words && isMoney(s.name):
 		return s.numberType(types.String)
 	case kinds == "s":
@@ -90,7 +92,7 @@ func (s *seen) sqlType(depth int) types.Type {
 
 // numberType returns a DECIMAL for amounts of money and for numbers that a DOUBLE would round, or
 // STRING if they have too many digits for one. For other numbers, and if any has an exponent, it
-// returns the kind otherwise.
+// returns the type that the parameter otherwise names.
 func (s *seen) numberType(otherwise types.Kind) types.Type {
 	var whole, places int
 	needsAllDigits := false

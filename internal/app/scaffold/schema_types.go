@@ -45,8 +45,8 @@ func hasColumnNames(t types.Type) bool {
 }
 
 // schemaColumns returns the columns of a record schema. Most get the type that SQL infers for a
-// table that lists no columns (sqlcolumns.Of). The exceptions below get a closer type, which a
-// table has only if it declares it.
+// table that lists no columns (sqlcolumns.Of). The exceptions below get a more exact type, which
+// that inference never gives, but which a script can declare.
 func schemaColumns(record *schema.Type) (columns []column) {
 	for i, def := range sqlcolumns.Of(record) {
 		switch t := record.Fields[i].Type; {
@@ -73,7 +73,7 @@ type connectSchema struct {
 }
 
 // connectColumns returns the columns of the schema inside a value, or nil if it has none. kind is
-// the envelope. In a change event, the columns are the fields of after.
+// the envelope. In a change event, the columns are those of its member "after", the new row.
 func connectColumns(value []byte, kind string) (columns []column) {
 	var wrapped struct{ Schema connectSchema }
 	_ = json.Unmarshal(value, &wrapped) // any other value has no fields

@@ -29,6 +29,8 @@ func (t *Table) Warnings() (list []Warning) {
 		})
 	}
 	if w := t.UnfitWarning(); w != nil {
+		// The default fix names the keys of a pipeline file. If a script alone can read the topic, the
+		// fix must name the options of its table instead.
 		if !t.NeedsPipeline() {
 			w.Fix = "set 'weir.on_error' to 'drop', or to 'dead_letter' with a topic in 'weir.dead_letter'"
 		}

@@ -17,7 +17,7 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Auto is the format that is recognized in each record.
+// Auto makes the decoder guess the format of each key or value from its bytes.
 const Auto = "auto"
 
 // Formats lists the formats of keys and values.
@@ -42,7 +42,7 @@ type Datum struct {
 	Bytes []byte
 	// HasSchema is true if a schema has decoded the bytes.
 	HasSchema bool
-	// Err tells why the datum does not have its format. It then has the bytes of the topic.
+	// Err is not nil if the data could not be decoded. Bytes then has the data as it is in the topic.
 	Err error
 }
 
@@ -108,9 +108,10 @@ func (d *Decoder) use(reader *serde.Reader) {
 	})
 }
 
-// Framed reports whether the key, or else the value, of r seems to have a schema ID. Registries do
-// not use the ID 0, which is how a small int64 begins. The ID is either in a header, or in the four
-// bytes that follow a leading zero byte.
+// Framed reports whether the key, or else the value, of r seems to have a schema ID. The ID is
+// either in a header, or in the four bytes that follow a leading zero byte. There it must be a
+// positive int32, as the IDs of registries are. A small int64 also begins with a zero byte, but would
+// give the ID 0.
 func Framed(r *scan.Record, key bool) bool {
 	data := dataOf(r, key)
 	if len(data) >= 5 && data[0] == 0 && binary.BigEndian.Uint32(data[1:]) != 0 &&
@@ -146,7 +147,8 @@ func convert(r *scan.Record) record.Record {
 // problemCheck is the time between two looks at the state of the registry.
 const problemCheck = 100 * time.Millisecond
 
-// Prepare loads the schemas of records. Decode accepts these records until the next call.
+// Prepare loads the schemas of records, and waits until they are ready. Call it before Decode, which
+// may be given only the records of the latest call.
 func (d *Decoder) Prepare(ctx context.Context, records []*scan.Record) error {
 	var framed []record.Record
 	for _, r := range records {
@@ -205,7 +207,8 @@ func (d *Decoder) plain(data []byte) Datum {
 	var compact bytes.Buffer
 	tries := d.format == "json" || d.format == Auto && !d.key && bytes.ContainsAny(data, "{[")
 	if tries && json.Compact(&compact, data) == nil && (!d.key || compact.Len() == len(data)) {
-		// As a member of a record, a JSON string would lose its quotes, and null would be a tombstone.
+		// A JSON string and the JSON null count as text. If they were printed as JSON in a record's line,
+		// a program that reads the line would take them for the unquoted text and for a tombstone.
 		if first := compact.Bytes()[0]; first != '"' && first != 'n' {
 			return Datum{Form: JSON, Bytes: compact.Bytes()}
 		}

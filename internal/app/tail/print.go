@@ -30,7 +30,8 @@ type Printer struct {
 	ShowPositions, ShowHeaders, ShowKeys bool
 	// Limit ends the output after this many records, unless it is 0.
 	Limit int
-	// Warn reports a record that cannot be decoded. Printed gets the count of lines now and then.
+	// Warn reports a record that cannot be decoded. Printed is called after each batch, with the
+	// number of records so far.
 	Warn    func(text string)
 	Printed func(records int)
 
@@ -57,7 +58,8 @@ func (p *Printer) Print(ctx context.Context, cursor *scan.Cursor) error {
 	return nil
 }
 
-// interleave sorts records by timestamp, as far as that keeps the order within each partition.
+// interleave sorts records by timestamp, as far as that keeps the order within each partition. A
+// record is therefore sorted by the greatest timestamp in its partition up to that record.
 func interleave(records []*scan.Record) []*scan.Record {
 	greatest, due := map[int32]int64{}, make(map[*scan.Record]int64, len(records))
 	for _, r := range records {
@@ -153,7 +155,8 @@ func jsonLine(r *scan.Record, key, value Datum) []byte {
 		line = fmt.Appendf(line, `,"timestamp":%q`, r.Timestamp.UTC().Format(timeLayout))
 	}
 	line = appendMember(appendMember(line, "key", key), "value", value)
-	// The ID of a schema says nothing about the JSON that it has decoded.
+	// A header with a schema ID describes the encoded bytes. It is left out if the line has the decoded
+	// JSON in their place.
 	headers := slices.DeleteFunc(slices.Clone(r.Headers), func(h scan.Header) bool {
 		return key.HasSchema && serde.IsSchemaHeader([]byte(h.Key), true) ||
 			value.HasSchema && serde.IsSchemaHeader([]byte(h.Key), false)

@@ -15,7 +15,7 @@ import (
 // Stream is a topic with the formats of its keys and values.
 type Stream struct{ Keys, Values serde.Options }
 
-// OfTopic returns a stream whose formats are recognized in each record.
+// OfTopic returns a stream with the format Auto, which guesses the format of each key and value.
 func OfTopic(topic string) Stream { return newStream(topic, "", nil) }
 
 // Named returns the stream of a source, of a sink, or else of a topic of a pipeline. A source with
@@ -24,7 +24,7 @@ func Named(spec *topology.Spec, g *topology.Graph, name string) (Stream, error) 
 	var names []string
 	var streams []Stream
 	for i, s := range spec.Sources {
-		// Such a source has no topic to read.
+		// A source that reads a file has no topic.
 		if g.Sources[i].File != nil {
 			continue
 		}
@@ -88,9 +88,9 @@ func formatOf(s *topology.SinkNode) string {
 	return first.String()
 }
 
-// newStream returns the stream of a source or a sink. keys has its further keys in the pipeline
-// file, such as key_format and schema. The record keys of Debezium events default to the format of
-// the values.
+// newStream returns the stream of a source or a sink. The parameter keys has its further options in
+// the pipeline file, such as key_format and schema. For Debezium events, key_format defaults to the
+// format of the values.
 func newStream(topic, format string, keys []verb.Arg) Stream {
 	if format == "csv" { // rows are shown as they are, which is also what weir produce takes
 		format = "string"

@@ -10,7 +10,8 @@ import (
 	"github.com/weirstream/weir/internal/tool/embedded"
 )
 
-// The limits of a copy. A source also reads the newest 100 versions of a subject.
+// These limit what is copied from the configured registry: the versions of one subject, and the
+// number and size of all schemas. maxVersions equals the number of versions that a source searches.
 const (
 	maxVersions    = 100
 	maxCopied      = 10_000
@@ -31,8 +32,8 @@ type version struct {
 	number  int
 }
 
-// subject copies the newest versions of a subject, and the version named, which the pipeline asks
-// for. named may be empty or "latest".
+// subject copies the newest versions of a subject, and also the version that the pipeline asks for.
+// The parameter named is the number of that version, or is empty or "latest".
 func (c *copier) subject(ctx context.Context, subject, named string) error {
 	numbers, err := c.from.Versions(ctx, subject)
 	if err == nil && len(numbers) == 0 {

@@ -32,7 +32,8 @@ type Options struct {
 	Advice string
 	// Offline forbids reading the configured registry.
 	Offline bool
-	// ColumnsSuffice derives the schemas of SQL tables if this machine lacks a setting of the registry.
+	// ColumnsSuffice applies if the configured registry needs a variable or a file that is absent. The
+	// schemas of SQL tables are then made from their declared columns, instead of being copied.
 	ColumnsSuffice bool
 }
 
@@ -51,7 +52,9 @@ type Schemas struct {
 	// registry and the three fields after it are nil for a pipeline without schemas.
 	registry *embedded.Registry
 	client   *registry.Client
-	// producers serves the encoders. jobs serves Compile, and has no registry if a real run has none.
+	// producers is the catalog in which the Encoders find their schemas, and jobs is the one with which
+	// the job is compiled. They are the same, unless a real run would have no registry. jobs then has
+	// none either; see startRegistry.
 	producers, jobs *serde.Catalog
 	// filled holds the subjects that Start has copied or registered.
 	filled map[string]bool
@@ -108,8 +111,9 @@ func (s *Schemas) start(ctx context.Context, o Options) error {
 	return c.RegisterSchemas(ctx)
 }
 
-// startRegistry starts the embedded registry. The job does not get it if the pipeline works with
-// files alone, because its records then have no schema IDs.
+// startRegistry starts the embedded registry. If the pipeline configures no registry and has only
+// local schemas, its records have no schema IDs in a real run. The job then does not get the embedded
+// registry, so that the trial reads and writes the same bytes.
 func (s *Schemas) startRegistry(parts []part) (err error) {
 	if s.registry, err = embedded.StartRegistry(); err != nil {
 		return err
@@ -152,7 +156,8 @@ func (s *Schemas) Compile(ctx context.Context, verbs *topology.Registry, spec to
 	return graph, err
 }
 
-// Derived returns the text of the schema that a sink derives. name is as in Options.Files.
+// Derived returns the text of the schema that Weir makes from the rows of a sink that names no schema
+// itself. name has the form of a key of Options.Files.
 func (s *Schemas) Derived(name string) (string, error) {
 	var names []string
 	for _, p := range partsOf(s.local.Config.Graph) {

@@ -36,7 +36,8 @@ func (s *Schemas) producer(ctx context.Context, o serde.Options) (p *producer, r
 	if r, err = s.jobs.Reader(ctx, o); err != nil {
 		return nil, nil, err
 	}
-	// The catalogs differ if the job has no registry. Its records then have no schema IDs by default.
+	// s.jobs is a catalog of its own only if the job has no registry. The job then expects records
+	// without a schema ID in front, unless its options say otherwise, so the producer must write none.
 	if s.jobs != s.producers {
 		o.Framing = cmp.Or(o.Framing, serde.NoFraming)
 	}
@@ -56,7 +57,8 @@ func (s *Schemas) producer(ctx context.Context, o serde.Options) (p *producer, r
 }
 
 // writer returns the writer of one event type of a source. Unless o names a local schema or a
-// version, it uses the newest version of the subject that suits o, such as one that has the record.
+// version, it tries the versions of the subject from the newest on. It skips those that do not fit o
+// (an OptionError), for example because they do not define the event type called record.
 func (s *Schemas) writer(ctx context.Context, o serde.Options, record string) (w *serde.Writer, err error) {
 	subject, err := o.SubjectOf(record)
 	if err != nil {
@@ -65,7 +67,8 @@ func (s *Schemas) writer(ctx context.Context, o serde.Options, record string) (w
 	o.Subject, o.Records = subject, listOf(record)
 	switch {
 	case o.IsLocal() && s.filled[subject]:
-		// Another source reads the subject, and must keep its latest version.
+		// Another part uses this subject from the registry. Registering the local schema there would
+		// change the subject's latest version, so the schema gets a subject of its own.
 		o.Subject += " " + cmp.Or(o.File, strconv.Itoa(len(s.encoders)))
 		return s.register(ctx, o)
 	case o.IsLocal(), o.Version != "" && o.Version != "latest":

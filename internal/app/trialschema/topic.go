@@ -12,7 +12,8 @@ import (
 // ErrUnregistered is the cause of NewEncoder's error for a schema file that the registry lacks.
 var ErrUnregistered = errors.New("is not registered")
 
-// Auto is the format of the topic's subject in the registry, or raw if there is no such subject.
+// Auto is a value for the Format of Topic.Keys and Topic.Values. It selects the format of the latest
+// schema in the topic's subject, or raw bytes if the registry has no such subject.
 const Auto = "auto"
 
 // Topic describes the formats of a real topic.
@@ -39,7 +40,8 @@ func NewEncoder(ctx context.Context, t Topic) (e *Encoder, err error) {
 	return e, nil
 }
 
-// resolve returns the format of o and its producer. The format is empty if it needs no encoding.
+// resolve returns the format of o and its producer. The format is "" for raw, string and csv, whose
+// plain text is written as it is.
 func (s *Schemas) resolve(ctx context.Context, o serde.Options) (format string, p *producer, err error) {
 	switch o.Format {
 	case "raw", "string", "csv":

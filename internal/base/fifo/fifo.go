@@ -6,7 +6,7 @@ package fifo
 // shrinks, and is up to about four times its peak length.
 type Queue[T any] struct {
 	items []T
-	// head is the index of the first element; those before it are taken and zero.
+	// head is the index of the first element; those before it were popped and are zero.
 	head int
 }
 
@@ -25,8 +25,8 @@ func (q *Queue[T]) Push(v T) {
 	q.items = append(q.items, v)
 }
 
-// All returns the elements in their order, in the queue's own memory: they may be changed and moved
-// there until the next call.
+// All returns the elements in their order. The slice is the queue's own memory, so the caller may
+// modify or reorder the queue's elements through it. It is valid until the next Push or Pop.
 func (q *Queue[T]) All() []T { return q.items[q.head:] }
 
 // First returns the first element without removing it. ok is false if the queue is empty.
@@ -42,7 +42,7 @@ func (q *Queue[T]) Pop() (v T, ok bool) {
 	if q.head == len(q.items) {
 		return v, false
 	}
-	var taken T // what was taken must not be kept alive from here
+	var taken T // zero the slot, so that the garbage collector can free the element
 	v, q.items[q.head] = q.items[q.head], taken
 	q.head++
 	if q.head == len(q.items) {

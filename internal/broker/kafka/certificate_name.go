@@ -6,13 +6,13 @@ import (
 	"fmt"
 )
 
-// checkOnlyChain makes config accept a certificate with any name. Package tls can only skip all its
-// checks, so VerifyConnection repeats the others.
+// checkOnlyChain makes config accept a certificate with any name. Package tls cannot skip the check
+// of the name alone. So all its checks are switched off, and VerifyConnection verifies the chain.
 func checkOnlyChain(config *tls.Config) {
 	config.InsecureSkipVerify = true
 	config.VerifyConnection = func(s tls.ConnectionState) error {
 		options := x509.VerifyOptions{Roots: config.RootCAs, Intermediates: x509.NewCertPool()}
-		for _, c := range s.PeerCertificates[1:] { // a client always has the server's certificate
+		for _, c := range s.PeerCertificates[1:] { // never empty for a client; [0] is the server's own
 			options.Intermediates.AddCert(c)
 		}
 		if _, err := s.PeerCertificates[0].Verify(options); err != nil {

@@ -10,9 +10,10 @@ import (
 	"github.com/weirstream/weir/internal/broker/wire"
 )
 
-// EpochEnd returns the offset at which the records of a leader epoch, and of all earlier ones, end. That
-// is below an offset which was read in the epoch only if the log has been truncated since (KIP-320).
-// EpochEnd returns math.MaxInt64 if the brokers cannot tell. The topic must have been looked up.
+// EpochEnd returns the offset at which the records of a leader epoch, and of all earlier ones, end.
+// If a consumer has read beyond that offset in that epoch, the log has since been truncated
+// (KIP-320). EpochEnd returns math.MaxInt64 if the brokers cannot tell. The metadata of the topic
+// must have been loaded.
 func (c *Cluster) EpochEnd(ctx context.Context, tp TopicPartition, epoch int32) (int64, error) {
 	in, bare := c.Route(tp.Topic)
 	addr, current, err := in.Leader(bare, tp.Partition)

@@ -16,13 +16,14 @@ import (
 	"github.com/weirstream/weir/internal/report/seldom"
 )
 
-// A broker uses one error code for a wrong password and for conditions that pass. Amazon MSK refuses
+// A broker uses one error code for a wrong password and for temporary conditions. Amazon MSK refuses
 // logins that arrive too quickly. Any broker refuses to renew a session for another principal, and
 // AWS changes the principal with each set of credentials. So the history of the process decides:
 //
-//   - After one accepted login, a refusal is an error of the connection, like a reset. Callers retry
-//     those, and need no rule of their own.
-//   - Until then, it is such an error for loginPatience. Later it is Permanent.
+//   - After one accepted login, a refusal is treated as a connection error, like a TCP reset. Callers
+//     retry those, and need no rule of their own.
+//   - If no login has ever been accepted, refusals are treated in that way only during the first
+//     loginPatience. After that the credentials are taken to be wrong, and the class is Permanent.
 
 const (
 	// loginPatience is how long refusals are retried while no login has ever been accepted. It is
@@ -46,7 +47,7 @@ type RefusedLogin struct {
 
 // logins has the outcomes of the logins at the brokers of one cluster. Any goroutine may use it.
 type logins struct {
-	// logger is nil in a command.
+	// logger is nil if refusals are not to be logged; see Options.WithNewHistory.
 	logger   *slog.Logger
 	warnings seldom.Log
 
@@ -84,9 +85,10 @@ func (l *logins) accept(addr string) {
 	}
 }
 
-// judge returns the error that callers get for an error of a connection. Only a refused login
-// changes. isRenewal is true if the connection had logged in before. A new connection cures such a
-// refusal, so it causes no delay and no warning.
+// judge returns the error that callers get for an error of a connection. It turns a refused login
+// that is worth a retry into a passingRefusalError, and returns any other error unchanged. isRenewal
+// is true if the connection had logged in before. A refused renewal causes no delay and no warning,
+// because a new connection can log in with the new principal.
 func (l *logins) judge(addr string, err error, isRenewal bool) error {
 	if !refusesLogin(err) {
 		return err
@@ -191,7 +193,8 @@ func (o Options) RefusedLogins() (all []RefusedLogin) {
 }
 
 // outlastRefusals calls try again after a refused login, for loginPatience. That is safe for any
-// request, because a broker has read none on such a connection. The delay is part of the next dial.
+// request, because a broker processes no request on a connection whose login it has refused. The
+// loop does not sleep, because the next dial waits in awaitTurn.
 func outlastRefusals[T any](ctx context.Context, try func() (T, error)) (T, error) {
 	resp, err := try()
 	if !isPassingRefusal(err) {

@@ -12,7 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Remover deletes topics and consumer groups, and tells who uses them. A job never needs one.
+// Remover deletes topics and consumer groups, and tells who uses them. It serves the cleanup after a
+// job is retired (package retire). A running job does not use it.
 type Remover struct{ client *kgo.Client }
 
 // NewRemover does no I/O.
@@ -75,7 +76,7 @@ func (r *Remover) GroupRights(ctx context.Context, name string) (Rights, error) 
 	return rightsOf(g.AuthorizedOperations), failureOf("describe the group", g.ErrorCode, sarama.ErrGroupIDNotFound)
 }
 
-// Writer is a producer that a partition remembers.
+// Writer is a producer for which a partition still has producer state, as DescribeProducers reports.
 type Writer struct {
 	ID int64
 	// TransactionalID is empty if the producer has none, or if this user may not describe it.

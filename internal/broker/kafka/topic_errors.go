@@ -6,7 +6,8 @@ import (
 	"slices"
 )
 
-// perTopicError has the error of each topic in a metadata response. Callers share that response.
+// perTopicError has the error of each topic in a metadata response. One request may serve several
+// concurrent callers, so the response can have topics that a caller has not asked for.
 type perTopicError map[string]error
 
 // Error lists the errors of all topics.
@@ -26,8 +27,9 @@ func (e perTopicError) of(topics []string) error {
 	return errors.Join(errs...)
 }
 
-// concerning returns err without the errors of topics that only other callers have named. A deleted
-// input must not fail the check of the outputs in a commit.
+// concerning returns err without the errors of topics that only other callers have named. For example,
+// a commit looks up the output topics. It must not fail because another caller in the same request
+// has asked for an input topic that was deleted.
 func concerning(topics []string, err error) error {
 	if each, ok := errors.AsType[perTopicError](err); ok {
 		return each.of(topics)

@@ -23,7 +23,8 @@ func (e *RefusedError) Error() string {
 		e.Group, e.Reason)
 }
 
-// OperatorDecides reports that a restart cannot fix the error.
+// OperatorDecides marks the error as one that an administrator must fix. Package sidecar tests for
+// this method, and ends the instance instead of retrying.
 func (e *RefusedError) OperatorDecides() bool { return true }
 
 // errForeign means that the group belongs to another application or job.
@@ -50,7 +51,7 @@ func (g *Group) refusal(err error) error {
 	return &RefusedError{Group: g.opts.Name, Reason: reason}
 }
 
-// needsRejoin reports whether the coordinator has answered, and asks the member to join again.
+// needsRejoin reports whether err is a response by which the broker asks the member to join again.
 func needsRejoin(err error) bool {
 	return errors.Is(err, kerr.RebalanceInProgress) || errors.Is(err, kerr.IllegalGeneration) ||
 		errors.Is(err, kerr.UnknownMemberID) ||

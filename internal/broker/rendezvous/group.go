@@ -32,7 +32,8 @@ const (
 // Options name a group.
 type Options struct {
 	Kafka kafka.Options
-	// Name is the group ID. Job is the name of its protocol, so the broker keeps other jobs out.
+	// Name is the group ID. Job is sent as the protocol name in JoinGroup. The members of a group
+	// need a protocol in common, so the broker refuses the instances of another job.
 	Name, Job string
 	// Session is the time without a heartbeat after which the broker removes a member.
 	Session time.Duration
@@ -46,7 +47,9 @@ type View struct {
 	Members [][]byte
 	// Connected is true if this process has joined the group, and no request has failed since.
 	Connected bool
-	// Stable is true if Members is also of the current generation, as of the last heartbeat.
+	// Stable is true if Connected is, and Members belongs to the group's current generation as of
+	// the last heartbeat. It is false from a change of this member's metadata until the next join
+	// is done.
 	Stable bool
 }
 
@@ -105,8 +108,8 @@ func (g *Group) takeMetadata() []byte {
 }
 
 // Run keeps this process in the group until ctx ends, and then leaves the group. It returns a
-// *RefusedError if the brokers refuse the first join. All later errors are retried, because a
-// working cluster does not depend on the group.
+// *RefusedError if the brokers refuse the first join. All later errors are retried: instances that
+// have found each other work without the group, so its failure should not stop them.
 func (g *Group) Run(ctx context.Context) error {
 	client, err := kgo.NewClient(append(g.opts.Kafka.Franz(), kgo.FetchMaxBytes(maxResponse),
 		kgo.BrokerMaxReadBytes(maxResponse))...)
@@ -135,7 +138,9 @@ func (g *Group) Run(ctx context.Context) error {
 			return refused
 		}
 		if needsRejoin(err) {
-			delay.Reset() // a new member ID expires if it is not used soon
+			// Join again soon. The member ID that comes with MEMBER_ID_REQUIRED expires if it is
+			// not used.
+			delay.Reset()
 		} else {
 			g.failing.Warn(g.opts.Logger, "the consumer group of the instances is unavailable; retrying", "group", g.opts.Name,
 				"error", cmp.Or(refused, err))

@@ -27,7 +27,8 @@ const (
 type member struct {
 	opts   Options
 	client *kgo.Client
-	// id is the member ID, or "" if the coordinator knows none.
+	// id is the member ID. It is "" until the broker assigns one, and after the broker has dropped
+	// it.
 	id string
 	// leader is the member ID of the group's leader in generation.
 	leader     string
@@ -125,7 +126,9 @@ func (m *member) checkDescribed(ctx context.Context, g *kmsg.DescribeGroupsRespo
 	case g.ProtocolType == "":
 		return cmp.Or[error](m.checkVacant(ctx), kerr.RebalanceInProgress)
 	case g.ProtocolType != protocolType:
-		return errForeign // also without members: a join would lock the application out
+		// This also holds if the group is empty: after a join, the broker would refuse the
+		// consumers of the application that owns it.
+		return errForeign
 	case g.State != "Stable":
 		return kerr.RebalanceInProgress
 	case g.Protocol != m.opts.Job:
@@ -134,7 +137,9 @@ func (m *member) checkDescribed(ctx context.Context, g *kmsg.DescribeGroupsRespo
 	return nil
 }
 
-// metadataOf returns a copy of the metadata within the limits, with that of leader first.
+// metadataOf returns a copy of the metadata of at most MaxMembers members, and skips metadata
+// larger than MaxMetadata. The metadata of the group's leader comes first, as View.Members
+// promises.
 func metadataOf(members []kmsg.DescribeGroupsResponseGroupMember, leader string) (all [][]byte) {
 	for _, m := range members {
 		switch {
@@ -148,7 +153,7 @@ func metadataOf(members []kmsg.DescribeGroupsResponseGroupMember, leader string)
 	return all[:min(len(all), MaxMembers)]
 }
 
-// leave spares the other members the wait for the end of the session.
+// leave sends LeaveGroup, so that the others need not wait for this member's session timeout.
 func (m *member) leave(ctx context.Context) {
 	if m.id == "" {
 		return

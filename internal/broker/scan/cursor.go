@@ -18,7 +18,8 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Forever as the end of a span follows a partition.
+// Forever is the Span.To of a range of offsets without an end. A cursor then follows the partition:
+// it keeps reading new records as they arrive.
 const Forever = math.MaxInt64
 
 // The limits of one fetch. A broker exceeds the sizes for a single larger batch.
@@ -119,7 +120,7 @@ func retriable(err error) bool {
 
 // refresh looks up the leaders again, and reports whether the topic has another ID now.
 func (c *Cursor) refresh(ctx context.Context) (recreated bool) {
-	_ = c.client.Cluster.Refresh(ctx, c.topic.Name) // the next fetch tells
+	_ = c.client.Cluster.Refresh(ctx, c.topic.Name) // if this fails, the next fetch reports the problem
 	meta, err := c.client.Cluster.Topic(ctx, c.topic.Name)
 	return err == nil && record.TopicID(meta.ID).Replaces(c.topic.ID)
 }
@@ -153,7 +154,7 @@ func (c *Cursor) request(partitions []int32, wait time.Duration) *kmsg.FetchRequ
 	topic := kmsg.NewFetchRequestTopic()
 	topic.Topic, topic.TopicID = c.bare, c.topic.ID
 	size := partitionBytes
-	if c.progress != nil {
+	if c.progress != nil { // a caller of Poll may hold a fetch of every partition, so limit their total
 		size = min(size, max(pollBytes/len(c.left), leastPollBytes))
 	}
 	for _, p := range partitions {

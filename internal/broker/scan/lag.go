@@ -13,7 +13,7 @@ import (
 // broker never used. Kafka's log cleaner leaves alone all records that are younger than the topic's
 // compaction lag. This file uses that to prove that a recent gap has lost nothing.
 
-// LagSetting keeps the log cleaner from recent records.
+// LagSetting is the topic setting for the compaction lag.
 const LagSetting = "min.compaction.lag.ms"
 
 // lagMarginDivisor makes Uncleaned rely on only nine tenths of a compaction lag. The last tenth
@@ -80,13 +80,14 @@ func (l Lag) Uncleaned(ctx context.Context, partitions ...int32) map[int32]int64
 	return uncleaned
 }
 
-// RuleOut makes a cursor of the topic forget the gaps of each partition in which the log cleaner
-// cannot have reached them. Their offsets are unused: Redpanda takes one for each transaction, and
-// no fetch returns it.
+// RuleOut clears the gaps that a cursor of the topic has noted in a partition, if all of them are too
+// recent for the log cleaner. Such gaps are unused offsets and not lost records: Redpanda takes one
+// offset for each transaction, and no fetch returns it.
 //
-// An administrator may have lowered the lag for a while. So a gap stays if only compaction explains
-// its shape. A broker that answers as Apache Kafka may skip just one offset before the records of a
-// transaction. Other brokers may skip any offsets between record batches.
+// The age alone is no proof, because an administrator may have lowered the lag for a while. So a gap
+// must also lie where the broker may leave offsets unused; gapShape classifies that. For a broker
+// that looks like Apache Kafka, only a single offset before the records of a transaction qualifies.
+// For other brokers, any gap between record batches does.
 func (l Lag) RuleOut(ctx context.Context, c *Cursor) {
 	var doubtful []int32
 	for p := range int32(len(c.gaps)) {
@@ -95,8 +96,8 @@ func (l Lag) RuleOut(ctx context.Context, c *Cursor) {
 		}
 	}
 
-	// Apache Kafka leaves no unused offsets of these shapes, so on Kafka such gaps stay. Without a
-	// lag nothing is ruled out anyway, and the brokers need not be asked what they are.
+	// The shapes above beforeTransaction qualify only on other brokers than Apache Kafka. Without a
+	// lag nothing is ruled out anyway, so the request for the kind of broker is saved.
 	needsOtherBroker := func(p int32) bool { return c.gaps[p].shape > beforeTransaction }
 	if l.Millis > 0 && slices.ContainsFunc(doubtful, needsOtherBroker) && !isOtherBroker(ctx, l.Cluster) {
 		doubtful = slices.DeleteFunc(doubtful, needsOtherBroker)
@@ -108,7 +109,8 @@ func (l Lag) RuleOut(ctx context.Context, c *Cursor) {
 	}
 }
 
-// isOtherBroker reports whether the first broker that answers lacks the signs of Apache Kafka.
+// isOtherBroker reports whether the first broker that answers is not recognizable as Apache Kafka
+// by its ApiVersions response.
 func isOtherBroker(ctx context.Context, cluster *kafka.Cluster) bool {
 	ctx, cancel := context.WithTimeout(ctx, Patience)
 	defer cancel()

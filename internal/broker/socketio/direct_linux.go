@@ -16,7 +16,9 @@ import (
 // to wait for the call. maxBuffers is Linux's IOV_MAX.
 const maxBytes, maxBuffers = 1 << 20, 1024
 
-// Of returns the reader and writer of conn.
+// Of returns the reader and writer of conn. Only a plain TCP connection gets direct system calls.
+// Builds with the race detector use other.go instead, because the detector learns from the ordinary
+// calls that a response follows its request.
 func Of(conn net.Conn) Conn {
 	tcp, ok := conn.(*net.TCPConn)
 	if !ok {

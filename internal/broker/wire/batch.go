@@ -13,7 +13,7 @@ const (
 	atLeaderEpoch    = 12
 	atMagic          = 16
 	atChecksum       = 17
-	atAttributes     = 21 // the checksum is of all from here on
+	atAttributes     = 21 // the checksum covers the bytes from here to the end of the batch
 	atLastDelta      = 23
 	atFirstTimestamp = 27
 	atMaxTimestamp   = 35
@@ -42,7 +42,7 @@ var (
 	// ErrCut means that a response ends within a batch, because the broker stopped at the requested
 	// size. A fetch from the batch's first offset returns it whole.
 	ErrCut = errors.New("the record batch goes on beyond the response")
-	// ErrOld is a message of Kafka before 0.11.
+	// ErrOld means that the data has a message format from before Kafka 0.11.
 	ErrOld = errors.New("it has the format of Kafka before 0.11; rewrite the topic")
 )
 
@@ -55,7 +55,8 @@ type Batch struct {
 	// Transactional is true if the batch belongs to a transaction. Control is true if it holds a
 	// control record, such as the marker that commits or aborts a transaction.
 	Transactional, Control bool
-	// Count is the number of records: fewer than the offsets, even none, where a topic is compacted.
+	// Count is the number of records. Compaction removes records but keeps the offset range of the
+	// batch, so Count may be less than the size of that range, or even 0.
 	Count int
 
 	attributes                   int16

@@ -9,8 +9,9 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Builder encodes a record batch. Add copies each record to the place that it is sent from. Reset
-// must come before the first Add, because the zero value has no room for the head of the batch.
+// Builder encodes a record batch. Add encodes each record directly into the buffer that is later
+// sent to the broker. Reset must come before the first Add, because the zero value has no room for
+// the head of the batch.
 type Builder struct {
 	buf []byte
 	// Count is the number of records.
@@ -23,7 +24,7 @@ type Builder struct {
 type Producer struct {
 	ID    int64
 	Epoch int16
-	// Sequence is that of the first record.
+	// Sequence is the sequence number of the batch's first record.
 	Sequence int32
 	// Transactional says that the batch belongs to the producer's open transaction.
 	Transactional bool
@@ -77,7 +78,7 @@ func (b *Builder) Add(r *record.Record) {
 		size += fieldLen(r.Headers[i].Key) + fieldLen(r.Headers[i].Value)
 	}
 	buf := appendVarint(b.buf, int64(size))
-	buf = append(buf, 0) // attributes, of which there are none yet
+	buf = append(buf, 0) // the record's attributes, which Kafka does not use
 	buf = appendVarint(buf, stamp)
 	buf = appendVarint(buf, int64(b.Count))
 	buf = appendField(buf, r.Key)
@@ -87,7 +88,9 @@ func (b *Builder) Add(r *record.Record) {
 		buf = appendField(buf, r.Headers[i].Key)
 		buf = appendField(buf, r.Headers[i].Value)
 	}
-	prefetch.Ahead(buf[len(buf):], size) // a reused buffer has left the CPU's caches
+	// A reused buffer is no longer in the CPU's caches, so prefetch the part that the next records
+	// will be written to.
+	prefetch.Ahead(buf[len(buf):], size)
 	b.buf = buf
 	b.Count++
 }

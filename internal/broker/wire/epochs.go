@@ -8,7 +8,8 @@ import (
 
 const (
 	epochsKey = 23
-	// EpochsVersion is the version of Kafka 2.3. Earlier versions are for brokers only.
+	// EpochsVersion is the version of the request that this package sends, which Kafka 2.3
+	// introduced. Earlier versions are for brokers only.
 	EpochsVersion = 3
 )
 
@@ -17,13 +18,14 @@ const (
 // since (KIP-320).
 type EpochsRequest struct{ Partitions []EpochPartition }
 
-// EpochPartition is one partition, with the epoch of the leader that wrote the last record batch read of it.
+// EpochPartition is one partition of an EpochsRequest.
 type EpochPartition struct {
 	Topic     string
 	Partition int32
 	// LeaderEpoch is the epoch of the current leader according to the metadata, or -1.
 	LeaderEpoch int32
-	// Epoch is the leader epoch whose end offset is requested.
+	// Epoch is the leader epoch whose end offset is requested: the epoch of the last record batch
+	// that the consumer has read from the partition.
 	Epoch int32
 }
 
@@ -54,13 +56,13 @@ type EpochEnd struct {
 	Partition int32
 	// Code is Kafka's error code.
 	Code int16
-	// End is the offset after the last record of that epoch or an earlier one, or -1 if the leader
-	// knows none.
+	// End is the offset after the last record of the requested epoch or an earlier one, or -1 if
+	// the leader knows none.
 	End int64
 }
 
-// ReadEpochs reads the response of size bytes to an EpochsRequest, after its size and correlation
-// id.
+// ReadEpochs reads the response to an EpochsRequest. The caller has already read the response's
+// size and correlation id, and size is the number of bytes that remain.
 func ReadEpochs(src *bufio.Reader, size int) (ends []EpochEnd, throttle time.Duration, err error) {
 	r := newReader(src, size)
 	throttle = r.throttle()

@@ -11,8 +11,8 @@ const (
 	produceKey = 0
 	// OldestProduce is the first version with record batches and transactions (Kafka 0.11).
 	OldestProduce = 3
-	// NewestProduce is the highest version. It differs in the answer: a broker that does not lead a
-	// partition says who does (KIP-951).
+	// NewestProduce is the highest version that this package supports. In that version, a broker
+	// that is not the leader of a partition names the current leader in its response (KIP-951).
 	NewestProduce = 10
 )
 
@@ -25,7 +25,7 @@ const (
 
 // ProduceRequest writes record batches, acknowledged by all replicas in sync.
 type ProduceRequest struct {
-	// TransactionalID is that of all batches; "" where they belong to no transaction.
+	// TransactionalID applies to all batches. It is "" if they belong to no transaction.
 	TransactionalID string
 	// Timeout is how long the leader may wait for its replicas, in milliseconds.
 	Timeout int32
@@ -104,8 +104,8 @@ func (f *frame) cut() {
 	f.text = f.text[len(f.text):]
 }
 
-// Buffers returns the encoded request. It starts in scratch if that has capacity. Only small
-// batches are copied.
+// Buffers returns the encoded request. It overwrites scratch with the request's fields, and
+// allocates if scratch is too small. Only small batches are copied.
 func (q *ProduceRequest) Buffers(scratch []byte, version int16, h Header) net.Buffers {
 	f := frame{text: h.append(scratch[:0], produceKey, version), flexible: version >= produceFlexible}
 	f.noTags()
@@ -137,7 +137,8 @@ type ProduceResponse struct {
 	Throttle time.Duration
 	// Brokers are the addresses of leaders named in Partitions, by broker id.
 	Brokers map[int32]Address
-	// next is the index at which the method Partition starts its search: after its last hit.
+	// next is the index at which the method Partition starts its search, just after the previous
+	// match. A caller that asks in the order of the response thus finds each partition at once.
 	next int
 }
 
@@ -160,8 +161,8 @@ type Address struct {
 	Port int32
 }
 
-// ReadProduce reads the response of size bytes to a produce request, after its size and correlation
-// id.
+// ReadProduce reads the response to a ProduceRequest. The caller has already read the response's
+// size and correlation id, and size is the number of bytes that remain.
 func ReadProduce(src *bufio.Reader, size int, version int16) (*ProduceResponse, error) {
 	r := newReader(src, size)
 	r.flexible = version >= produceFlexible

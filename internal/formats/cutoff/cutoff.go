@@ -37,7 +37,8 @@ func (c Cutoff) Merge(other Cutoff) Cutoff {
 	}
 }
 
-// WithoutSkipping returns a cutoff that reports the windows which c skips.
+// WithoutSkipping returns a cutoff under which the windows that c skips are written, and are
+// reported as incomplete.
 func (c Cutoff) WithoutSkipping() Cutoff {
 	c.Missed = max(c.Missed, c.Skipped)
 	c.Skipped = None().Skipped
@@ -45,6 +46,8 @@ func (c Cutoff) WithoutSkipping() Cutoff {
 }
 
 // Delayer is implemented by the state of a verb whose results can be later than their records.
+// The compiler tests for it when it follows a cutoff from the sources to the windows. Without it, a
+// window downstream that lacks such a later result would count as complete.
 type Delayer interface {
 	// LastResult returns the latest event time of a result that depends on a record of the time t.
 	LastResult(t int64) int64

@@ -1,7 +1,8 @@
 // Package implied names the conversions from a string to a time that SQL adds by itself.
 //
-// Such a conversion has the result of the explicit one wherever that succeeds, and never fails. It
-// therefore changes no stored value, and checkpoints describe it as the explicit one.
+// Each has an explicit counterpart, such as CAST. The implied conversion gives the same result
+// wherever the explicit one succeeds, and it never fails. Using one for the other therefore changes
+// no stored value, and checkpoints describe both by the explicit name.
 //
 // Checkpoints store expressions as text, and a changed text counts as an edit. KAFKA_METADATA is a
 // corrected form of the call METADATA, and checkpoints describe it by that older name too. A job
@@ -12,7 +13,8 @@ import "strings"
 
 // The names of the conversions in sql("...").
 const (
-	// Cast and FromLocal give null for a text that is no time.
+	// Cast is the implied form of CAST. FromLocal is that of FROM_LOCAL, which turns a local time
+	// in a given zone into an instant. Both give null for a text that is not a valid time.
 	Cast      = "IMPLIED_CAST"
 	FromLocal = "IMPLIED_FROM_LOCAL"
 	// LenientCast is Cast, and also reads the texts that CONVERT_TZ reads.
@@ -36,7 +38,8 @@ func Explicit(name string) string {
 	return name
 }
 
-// Described returns a text with expressions as checkpoints store it.
+// Described returns text, which contains expressions, in the form that checkpoints store: each of
+// the calls above gets the name that Explicit returns.
 func Described(text string) string {
 	for _, name := range [...]string{Cast, LenientCast, FromLocal, KafkaMetadata} {
 		text = strings.ReplaceAll(text, name+"(", Explicit(name)+"(")

@@ -90,7 +90,10 @@ func (t *Target) Choices(earlier Layout) []*Target {
 	if len(old.PartitionBy) > 0 {
 		var err error
 		old.NewPartitioner, err = t.CompileLevels(old.PartitionBy, earlier.Expressions, loadFields(earlier.Known))
-		if err != nil { // a secret of the expression is gone, but the old columns keep all values
+		// The earlier expressions no longer compile, as when they use a secret that has been
+		// removed. Use the current directories then, and prefer oldColumns if it is a choice,
+		// because the earlier columns hold all values of these records.
+		if err != nil {
 			slices.Reverse(choices)
 			return choices
 		}

@@ -33,7 +33,8 @@ type Target struct {
 	NewRowEncoder func(columns []schema.Field) RowEncoder
 	// Known are the fields that the compiler knows the records to have.
 	Known []schema.Field
-	// Declared is true if a field without a column is left out. Otherwise its record is refused.
+	// Declared is true if the columns come from an explicit list of fields, as when the sources
+	// declare theirs. A field that has no column is then left out. Otherwise its record is refused.
 	Declared bool
 	// PartitionBy has the name of each level of directories. NewPartitioner is nil without any.
 	PartitionBy    []string
@@ -54,7 +55,8 @@ type Target struct {
 	SuccessAfter time.Duration
 	// CutsTimes permits dropping the digits of a second that a Parquet column cannot keep.
 	CutsTimes bool
-	// Reject is true if a refused record is set aside. Otherwise it blocks its partition.
+	// Reject is true if the sink stores a record that it cannot write among its rejects, and goes
+	// on. Otherwise that record blocks its Kafka partition.
 	Reject bool
 }
 

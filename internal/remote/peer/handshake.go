@@ -107,8 +107,8 @@ func (n *Node) secure(ctx context.Context, conn net.Conn, end func(net.Conn, *tl
 }
 
 // Dial connects to the instance at addr and performs the handshake. If either side rejects the
-// connection, the error is a *RefusedError. The caller must close the connection. attempt is 0 if
-// it does not apply.
+// connection, the error is a *RefusedError. The caller must close the connection. attempt is the
+// number of the job's attempt that a connection of KindExchange belongs to, and 0 for other kinds.
 func (n *Node) Dial(ctx context.Context, addr, kind string, attempt int64) (*Conn, error) {
 	if err := n.opts.mayUse(addr); err != nil {
 		return nil, err

@@ -14,20 +14,21 @@ import (
 // version would reject or misread.
 const Version uint16 = 6
 
-// Levels number the optional additions to Version, which an instance announces. What the workers of
-// an attempt must agree on is part of the plan version instead.
+// A level is an optional addition to the protocol that needs no new Version, so that releases with
+// and without it can run in one cluster. Each instance announces its highest level in Hello.Level. A
+// change that all workers of an attempt must agree on gets no level: it raises topology.PlanVersion.
 const (
 	// LevelHandover adds control.End.Drained, control.Ended and control.Services. Each connection
 	// uses them if both of its ends have the level.
 	LevelHandover = 2
-	// LevelRevisions adds the check whether a revision can take over (admin.Peers.Check), and spares
-	// beyond the number of subtasks.
+	// LevelRevisions adds the check whether an edited pipeline could take over from the running one
+	// (admin.Peers.Check). It also lets a cluster have more instances than subtasks, as spares.
 	LevelRevisions = 3
-	// LevelSilence adds the Raft leader's report of silent servers to the messages of KindJoin. Each
-	// connection uses it if both of its ends have the level.
+	// LevelSilence adds the Raft leader's report of the servers that do not answer it to the messages
+	// of KindJoin. Each connection uses it if both of its ends have the level.
 	LevelSilence = 4
 	// LevelPreload adds control.Preload, control.Preloaded and control.Idleness. A coordinator plans
-	// moves only while all connected instances have it.
+	// to move subtasks between instances only while all connected instances have this level.
 	LevelPreload = 8
 	// LevelUnchanged lets a status leave out the parts that the previous one had. Each connection
 	// uses that if both of its ends have the level.
@@ -38,7 +39,7 @@ const (
 	// LevelStopping adds the announcement of a graceful stop to the messages of KindJoin. Each
 	// connection uses it if both of its ends have the level.
 	LevelStopping = 11
-	// level is that of this binary.
+	// level is the highest level of this binary.
 	level = LevelStopping
 )
 
@@ -54,7 +55,8 @@ const (
 
 // The kinds of connections.
 const (
-	// KindRaft carries the RPCs of Raft, KindJoin the questions before an instance is a member: both are raftcoord's.
+	// KindRaft carries the RPCs of Raft. KindJoin carries the requests about membership, such as
+	// those to join or leave the cluster. Package raftcoord handles both.
 	KindRaft = "raft"
 	KindJoin = "join"
 	// KindControl is between the coordinator and a worker.
@@ -83,7 +85,8 @@ type Hello struct {
 	Build string `json:"build,omitempty"`
 	// Pipeline is a digest of the instance's pipeline, or "" if it does not apply.
 	Pipeline string `json:"pipeline,omitempty"`
-	// Attempt is the dialer's attempt, or 0 if it does not apply.
+	// Attempt is the number of the job's attempt for which the dialer opens a connection of
+	// KindExchange. It is 0 in all other hellos.
 	Attempt int64 `json:"attempt,omitempty"`
 	// Level is the newest optional addition to the protocol that the instance has.
 	Level int `json:"level,omitempty"`

@@ -24,7 +24,8 @@ type Node struct {
 	process  string
 	listener net.Listener
 	// certs is nil without TLS.
-	certs   *certificates
+	certs *certificates
+	// callers tracks the incoming connections, and enforces the limits on their number.
 	callers *callers
 	// refused and accepts limit the rate of the warnings about refusals and about failures of
 	// Accept.
@@ -83,7 +84,8 @@ func (n *Node) handler(kind string) func(*Conn) {
 }
 
 // Serve accepts connections until ctx ends, then closes the port and every incoming connection and
-// waits for their handlers. It is called once. Connections that were dialled are their owner's.
+// waits for their handlers. It is called once. It does not close the connections that Dial has
+// returned; their callers do.
 func (n *Node) Serve(ctx context.Context) error {
 	var running sync.WaitGroup
 	closed := make(chan struct{})
@@ -100,19 +102,20 @@ func (n *Node) Serve(ctx context.Context) error {
 	return err
 }
 
-// Close closes the port of a node that is not served.
+// Close closes the port. It is needed only if Serve is never called.
 func (n *Node) Close() error { return n.listener.Close() }
 
 // accept starts a goroutine in running for each incoming connection, until ctx ends or the listener
-// fails permanently. It outlasts a lack of file descriptors and a connection that was aborted
-// before Accept returned it.
+// fails permanently. It tries again after two temporary errors: a lack of file descriptors, and a
+// connection that was aborted before Accept returned it.
 func (n *Node) accept(ctx context.Context, running *sync.WaitGroup) error {
 	for {
 		conn, err := n.listener.Accept()
 		switch {
 		case err == nil:
-			// Register before the next Accept, so that the limit holds however late the goroutines
-			// run.
+			// Count the connection here and not in its goroutine, which may start late. Otherwise this
+			// loop could accept more than MaxHandshakes connections. greeting is a semaphore that
+			// limits the goroutines in a handshake; serve releases it.
 			if h := n.callers.begin(conn); h != nil {
 				n.callers.greeting <- struct{}{}
 				running.Go(func() { n.serve(ctx, h, conn) })
@@ -121,7 +124,8 @@ func (n *Node) accept(ctx context.Context, running *sync.WaitGroup) error {
 			return nil //nolint:nilerr // the port was closed because ctx ended
 		case errors.Is(err, syscall.EMFILE), errors.Is(err, syscall.ENFILE), errors.Is(err, syscall.ECONNABORTED):
 			n.accepts.Warn(n.opts.Logger, "a connection of a peer could not be accepted", "error", err)
-			// file descriptors come back when connections end; at the end of ctx Accept fails
+			// Wait for other connections to end and free their file descriptors. If ctx ends
+			// meanwhile, the next Accept fails and ends the loop.
 			_ = sleep.For(ctx, 50*time.Millisecond)
 		default:
 			return fmt.Errorf("port for peers %s: %w", n.listener.Addr(), errors.Join(err, n.listener.Close()))
@@ -135,7 +139,8 @@ func (n *Node) serve(ctx context.Context, pending *handshake, raw net.Conn) {
 	<-n.callers.greeting
 	if err != nil {
 		_ = raw.Close()
-		if ended := n.callers.end(pending); ctx.Err() == nil { // the end of this node refuses nobody
+		// A handshake that fails because this node shuts down does not count as a refusal.
+		if ended := n.callers.end(pending); ctx.Err() == nil {
 			n.tell(raw, ended, err)
 		}
 		return

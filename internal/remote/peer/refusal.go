@@ -2,8 +2,8 @@ package peer
 
 import "fmt"
 
-// Reason classes why a connection was refused. The values are labels of a metric and travel to the
-// caller: they never change.
+// Reason says why a connection was refused. The values must never change, because they are labels
+// of a metric, and are sent to the instance that has dialed.
 type Reason string
 
 // The reasons. The last three arise after the handshake, and are passed to Conn.Refuse.
@@ -13,11 +13,13 @@ const (
 	ReasonHandshakes  Reason = "handshakes"
 	ReasonConnections Reason = "connections"
 	ReasonTimeout     Reason = "timeout"
-	// ReasonTLS is everything about certificates, the role included.
+	// ReasonTLS means that the TLS handshake has failed. That includes a certificate that lacks the
+	// role, the DNS name that every instance's certificate must have.
 	ReasonTLS Reason = "tls"
 	// ReasonHello means that the first message is not a Weir hello.
 	ReasonHello Reason = "hello"
-	// ReasonVersion is another version of the protocol, ReasonJob another job.
+	// ReasonVersion means that the peer speaks another version of the protocol. ReasonJob means that
+	// it belongs to another job.
 	ReasonVersion Reason = "version"
 	ReasonJob     Reason = "job"
 	// ReasonDuplicate means that the caller has the same instance ID as the accepting side.
@@ -30,12 +32,13 @@ const (
 	// ReasonKind means that the accepting side currently has no handler for this kind of
 	// connection.
 	ReasonKind Reason = "kind"
-	// ReasonFrame is a connection that broke the protocol of its kind after the handshake, as by a
-	// frame that is too large.
+	// ReasonFrame means that the peer has violated the protocol of the connection's kind, for example
+	// with a frame that is too large.
 	ReasonFrame Reason = "frame"
-	// ReasonMember is an instance that is not in the cluster, or not any more.
+	// ReasonMember means that the peer is not, or no longer, a member of the cluster.
 	ReasonMember Reason = "member"
-	// ReasonAttempt is a connection for an attempt that this instance has no part in, or none any more.
+	// ReasonAttempt means that the connection is for an attempt in which this instance does not, or no
+	// longer, take part.
 	ReasonAttempt Reason = "attempt"
 )
 

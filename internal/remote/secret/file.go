@@ -23,7 +23,7 @@ type Source struct {
 	// Setting is the key or variable that names the files, for errors and logs.
 	Setting string
 	Paths   []string
-	// Stores opens the files that are Java's stores. It may be nil.
+	// Stores opens the files that are Java keystores or truststores, and not PEM. It may be nil.
 	Stores *Stores
 	// Logger is told of each change. It may be nil.
 	Logger *slog.Logger
@@ -55,8 +55,8 @@ func (f *File[T]) Setting() string { return f.reloader.source.Setting }
 // Format implements fmt.Formatter. It prints the paths and never the value.
 func (f *File[T]) Format(s fmt.State, _ rune) { f.reloader.printPaths(s) }
 
-// Read returns the content of a regular file of at most MaxBytes. Opening a pipe could block
-// without a limit. path may be a result of Inline.
+// Read returns the content of a regular file of at most MaxBytes. It refuses other kinds of files,
+// because opening a pipe could block forever. path may be a result of Inline.
 func Read(path string) ([]byte, error) {
 	if text, ok := strings.CutPrefix(path, inlineMark); ok {
 		return []byte(text), nil

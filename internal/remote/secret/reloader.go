@@ -59,7 +59,9 @@ func (r *reloader) refresh() (value any, loaded bool, err error) {
 	r.mu.Unlock()
 
 	contents, err := readAll(r.source.Paths)
-	contents = append(contents, r.source.Stores.current()...) // a new password may open the same files
+	// Compare the passwords of Java keystores too. If only a password changes, the unchanged files
+	// must be parsed again, because they may open now.
+	contents = append(contents, r.source.Stores.current()...)
 
 	r.mu.Lock()
 	changed := turn > r.mu.applied && r.apply(contents, err) // a slow read must not undo a later one

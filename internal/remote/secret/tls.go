@@ -7,8 +7,8 @@ import (
 	"sync"
 )
 
-// KeyPair returns the certificate and the private key in the two files of s. A certificate is
-// used only once its key is there too.
+// KeyPair returns the certificate and the private key in the two files of s. A rotation may replace
+// one file before the other. Until the two match, the previous pair stays in use.
 func KeyPair(s Source) *File[*tls.Certificate] {
 	return newPEM(s, s.Stores.OpenKeystore, func(pem [][]byte) (*tls.Certificate, error) {
 		return ParsePair(s.Paths, pem)
@@ -125,7 +125,8 @@ func (t *Transport) with(m material) (current, replaced *http.Transport) {
 	defer t.mu.Unlock()
 	if m != t.mu.material {
 		next := t.base.Clone()
-		// Clone may have added h2 to the protocols of a base without a TLS configuration.
+		// Clone sets up HTTP/2 on base as a side effect, which may add h2 to its TLS protocols.
+		// Clear those settings, so that the new transport makes its own.
 		next.TLSClientConfig, next.TLSNextProto = &tls.Config{MinVersion: tls.VersionTLS12}, nil
 		if own := t.base.TLSClientConfig; own != nil {
 			next.TLSClientConfig = own.Clone()

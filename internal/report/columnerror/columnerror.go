@@ -1,5 +1,5 @@
-// Package columnerror has the errors that tell which column of a record has failed. Dead letters have
-// their texts, and the IDs of weir dlq list depend on those.
+// Package columnerror has the errors that tell which column of a record has failed. The texts of
+// these errors are written into dead letters. Rewording one changes the IDs that weir dlq list shows.
 package columnerror
 
 // Error says which column could not be computed or written.

@@ -1,5 +1,6 @@
-// Package failing holds the errors of a table's rows until the checkpoint. One input record can
-// make a row and take it back, and the error of such a row must not count.
+// Package failing holds the errors of a table's rows until the checkpoint. A row may exist only
+// briefly: even a single input record can create a row and retract it again. An error in such a row
+// must not stop the job or produce a dead letter.
 //
 // For example, a step divides by a column that is 0 in a new row. The step rejects the record,
 // which normally applies on_error at once. Rows holds the failure instead. If the row is updated or
@@ -55,7 +56,7 @@ type Failure struct {
 // which do nothing on a nil Rows. Its subtask calls the other methods.
 type Rows struct {
 	// Corrected, unless it is nil, is called for a failure that a later input record cancels. It is
-	// not called if the same input record has made the row and taken it back.
+	// not called if the same input record has created the row and retracted it.
 	Corrected func(*Failure)
 
 	// current and group are the arguments of Begin, while active is true.
@@ -85,10 +86,11 @@ func (f *Rows) Begin(group record.KeyGroup, id ID) {
 	}
 }
 
-// HasHeld reports whether the rejection since the last Begin waits for the checkpoint.
+// HasHeld reports whether Hold has kept a rejection since the last Begin. The operator then marks
+// the deletion that it emits in place of the row as caused by an error.
 func (f *Rows) HasHeld() bool { return f != nil && f.held }
 
-// End declares that further rejections count at once.
+// End ends the work on the row of Begin. on_error applies to further rejections at once.
 func (f *Rows) End() {
 	if f != nil {
 		f.current, f.active = ID{}, false
@@ -116,10 +118,10 @@ func (f *Rows) retract(by *record.Record, id ID) {
 	}
 }
 
-// Replaced is for a record r that is being rejected. If the same input record has just cancelled a
-// failure with the same key, one failing row has replaced another. Replaced then returns the
-// rejected record of the earlier failure, since which the row has been failing. Otherwise it
-// returns nil.
+// Replaced returns the rejected record of an earlier failure of the same row, or nil. r is being
+// rejected now. If its input record has just cancelled a failure with the same key, the row was
+// failing before this update. The caller can then blame the earlier record, because the update
+// itself may be harmless.
 func (f *Rows) Replaced(r *record.Record) *record.Record {
 	if f.replaced == nil || f.replacedBy != inputOf(r) || !bytes.Equal(f.replaced.Record.Key, r.Key) {
 		return nil
@@ -128,7 +130,7 @@ func (f *Rows) Replaced(r *record.Record) *record.Record {
 }
 
 // Hold keeps a copy of a rejected record with its error, calls End, and reports true. Outside Begin
-// and End it keeps nothing and reports false, and the rejection counts at once.
+// and End it keeps nothing and reports false, and the caller applies on_error at once.
 func (f *Rows) Hold(r *record.Record, cause error) bool {
 	if !f.active {
 		return false
@@ -143,7 +145,8 @@ func (f *Rows) Hold(r *record.Record, cause error) bool {
 	return true
 }
 
-// copiedError has the text of an error that may refer to the memory of a batch.
+// copiedError has its own copy of the text of an error. The original may point into the memory of a
+// batch, which is reused while the failure is held.
 type copiedError struct {
 	text  string
 	cause error
@@ -155,7 +158,7 @@ func (e *copiedError) Unwrap() error { return e.cause }
 // add appends a failure with its own copy of r. id is an encoded ID.
 func (f *Rows) add(id string, group record.KeyGroup, r *record.Record, cause error) {
 	plain := *r
-	plain.Stamp = nil    // nothing sorts a rejected record
+	plain.Stamp = nil    // only needed for sorting, and a rejected record is never sorted
 	var own record.Batch // never reset, because checkpoints share its memory
 	own.Keep(&plain)
 	size := entryBytes + own.Bytes + len(id) + len(cause.Error())

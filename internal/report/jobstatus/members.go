@@ -28,9 +28,10 @@ func missingMembers(s *Status) *Diagnosis {
 	return d
 }
 
-// impairedMembers finds the instances that are connected, but cannot do their work. Such an
-// instance is excluded because it cannot run the job, or is not excluded although it cannot reach a
-// broker or a destination. operationWarnings reports the other exclusions.
+// impairedMembers finds the instances that are connected, but cannot do their work. There are two
+// cases: the instance is excluded because it cannot run the job (Member.Unable), or it cannot reach
+// a broker or a destination and has not been excluded. operationWarnings reports the instances that
+// are excluded for other reasons.
 func impairedMembers(s *Status) *Diagnosis {
 	var texts []string
 	for _, m := range s.Members {
@@ -56,5 +57,6 @@ func exclusionText(m Member) string {
 	return fmt.Sprintf("Instance %s is excluded: %s", m.Instance, m.LeftOut)
 }
 
-// WaitsForService reports whether the calls of an instance with subtasks fail.
+// WaitsForService reports whether the job waits because its calls to a service fail. An outage that
+// only an instance without subtasks has does not count, because that instance processes no records.
 func WaitsForService(s *Status) bool { return unavailableService(s) != nil }

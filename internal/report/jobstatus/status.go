@@ -32,10 +32,11 @@ func States() []State {
 	return []State{Starting, Recovering, Running, Draining, Stopped, Failed}
 }
 
-// Status is the document of /api/v1/job: a snapshot of a job. Counters start with the process,
-// except that those of recreated components start with the attempt.
+// Status is the document of /api/v1/job: a snapshot of a job. Counters start at zero with the
+// process. Those of components that are created again for each attempt start at zero with the
+// attempt.
 type Status struct {
-	// SchemaVersion, Time and what is derived from them are filled in by the server.
+	// The server fills in SchemaVersion, Time, and the ages that are measured from Time.
 	SchemaVersion int `json:"schema_version"`
 	// Time is when the document was created.
 	Time time.Time `json:"time"`
@@ -43,11 +44,11 @@ type Status struct {
 	// Revision is a short digest of the pipeline that the job runs. It is absent while an instance of
 	// a cluster knows no coordinator, and under a coordinator whose version does not report it.
 	Revision string `json:"revision,omitempty"`
-	// SavepointVersion is the newest format of savepoints that the instance restores. It is absent
-	// before format 5.
+	// SavepointVersion is the newest format of savepoints that the instance restores. Releases that
+	// restore only formats before 5 do not report it.
 	SavepointVersion int `json:"savepoint_version,omitempty"`
-	// RepairVersion tells which rebuild requests the instance can read and carry out. It is absent
-	// before version 2.
+	// RepairVersion tells which rebuild requests the instance can read and carry out. Releases with
+	// a RepairVersion before 2 do not report it.
 	RepairVersion int   `json:"repair_version,omitempty"`
 	State         State `json:"state"`
 	// Reason says why the job failed, or what it waits for; empty where there is nothing to say.
@@ -81,7 +82,8 @@ type Status struct {
 	Subtasks []Subtask         `json:"subtasks"`
 	Channels []Channel         `json:"channels"`
 	States   []OperatorState   `json:"states"`
-	// Operators are the steps of the plan. Clocks are the sources with event time and the tables.
+	// Operators are the steps of the plan. Clocks has a SourceClock for each source that has event
+	// time or is a table.
 	Operators []Operator    `json:"operators,omitempty"`
 	Clocks    []SourceClock `json:"clocks,omitempty"`
 	// Notices count the records that were late, dropped, unmatched or cut, by cause.
@@ -96,13 +98,16 @@ type Status struct {
 	Diagnosis *Diagnosis `json:"diagnosis,omitempty"`
 	// Verdict tells whether the job is healthy. The server fills it in.
 	Verdict *Verdict `json:"verdict,omitempty"`
-	// Recent is absent under a coordinator whose version does not report it.
+	// Recent has what the instances have learned by watching the job over time. It is absent under
+	// a coordinator whose version does not report it.
 	Recent *Recent `json:"recent,omitempty"`
 
-	// Deliveries are the partitions of the sinks that deliver.
+	// Deliveries has the progress of each partition of the sinks that deliver to an external
+	// destination, such as an HTTP service or a database.
 	Deliveries []Delivery `json:"deliveries,omitempty"`
 
-	// Views are those of all instances that are declared or have been read.
+	// Views lists, for all instances, each view that the pipeline declares or that a client has
+	// read.
 	Views []View `json:"views,omitempty"`
 
 	// Inputs shows how long Kafka retains the input that a restore would read again. Only the
@@ -111,8 +116,8 @@ type Status struct {
 
 	// Warnings describe likely mistakes in the pipeline or its topics that do not stop the job.
 	Warnings []string `json:"warnings,omitempty"`
-	// PastWarnings repeats those of Warnings on which nobody has to act now. They
-	// do not affect the verdict.
+	// PastWarnings is the subset of Warnings on which nobody has to act now. These do not affect
+	// the verdict.
 	PastWarnings []string `json:"past_warnings,omitempty"`
 	// Redactions has the public form of each text that may quote a record; see AddRedaction. It passes
 	// between instances, and the server never shows it.
@@ -124,10 +129,9 @@ type Status struct {
 	Store Store `json:"store"`
 	// FailingStores has the Store of the other instances that cannot write, by their names.
 	FailingStores map[string]Store `json:"failing_stores,omitempty"`
-	// RefusedLogins are those of the instances that run subtasks, and of this instance.
+	// RefusedLogins and Disks cover this instance and the instances that run subtasks.
 	RefusedLogins []RefusedLogin `json:"refused_logins,omitempty"`
-	// Disks are those of the instances that run subtasks, and of this instance.
-	Disks []Disk `json:"disks,omitempty"`
+	Disks         []Disk         `json:"disks,omitempty"`
 	// SavepointSchedule is absent without savepoints.every.
 	SavepointSchedule *SavepointSchedule `json:"savepoint_schedule,omitempty"`
 	// Tracing is that of this instance. It is absent if tracing is off.
@@ -169,7 +173,7 @@ type Role string
 
 // The roles.
 const (
-	// RoleCoordinator triggers and commits checkpoints, and works too.
+	// RoleCoordinator triggers and commits checkpoints, and also runs subtasks.
 	RoleCoordinator Role = "coordinator"
 	// RoleWorker runs subtasks.
 	RoleWorker Role = "worker"
@@ -185,16 +189,19 @@ type Member struct {
 	// Revision is a short digest of the instance's pipeline. Version is that of its binary.
 	Revision string `json:"revision,omitempty"`
 	Version  string `json:"version,omitempty"`
-	// Since is when the attempt began that it takes part in, or a spare was connected.
+	// Since is when the member's current attempt began. For a spare, it is when the spare
+	// connected.
 	Since time.Time `json:"since,omitzero"`
-	// Subtasks are those that it runs in the present attempt; Partitions what they read, by source,
-	// and KeyGroups how many key groups they own.
+	// Subtasks are the subtasks that the member runs in the present attempt. Partitions lists the
+	// partitions that they read, by source, and KeyGroups is the number of key groups that they
+	// own.
 	Subtasks   []int              `json:"subtasks"`
 	Partitions map[string][]int32 `json:"partitions,omitempty"`
 	KeyGroups  int                `json:"key_groups"`
 	// LeftOut is why a spare is excluded, with the remedy, or "".
 	LeftOut string `json:"left_out,omitempty"`
-	// Unable says that it is left out because attempts with it fail, or its revision cannot run.
+	// Unable is true if the member is excluded because attempts with it fail, or because its
+	// revision cannot run.
 	Unable bool `json:"unable,omitempty"`
 	// Unreachable names the brokers and destinations that the instance has not reached for
 	// cluster.service_timeout. An excluded instance keeps them until they have answered steadily.
@@ -209,7 +216,8 @@ type Member struct {
 
 // Peers describes an instance's connections and readiness within its cluster.
 type Peers struct {
-	// Coordinates says that the instance triggers and commits checkpoints, Connected how many others work for it then.
+	// Coordinates is true if this instance is the coordinator. Connected is then the number of
+	// other instances that work for it.
 	Coordinates bool `json:"coordinates"`
 	Connected   int  `json:"connected"`
 	// Refused counts connections to the port for peers that were refused, by reason.
@@ -313,11 +321,11 @@ func (s *Status) ByClockHere(now time.Time) {
 // describe this process.
 func (s *Status) Within(job *Status) Status {
 	all := *job
-	all.Sources = slices.Clone(job.Sources) // which derive completes
+	all.Sources = slices.Clone(job.Sources) // derive will write the Lag of each
 	all.Identity, all.Started, all.Incidents, all.Store, all.Peers = s.Identity, s.Started, s.Incidents, s.Store, s.Peers
 	all.Memory, all.Tracing, all.Credentials, all.SavepointVersion = s.Memory, s.Tracing, s.Credentials, s.SavepointVersion
 	all.RepairVersion = s.RepairVersion
-	if all.Graph == nil { // a coordinator of an earlier release passes neither on
+	if all.Graph == nil { // a coordinator of an earlier release sends neither Graph nor Loads
 		all.Graph, all.Loads = s.Graph, s.Loads
 	}
 	all.Views = withOwnViews(job.Views, s)
@@ -412,7 +420,7 @@ type InProgress struct {
 	// checkpoints) or commit. Since is when that began.
 	Phase string    `json:"phase"`
 	Since time.Time `json:"since"`
-	// Acknowledged are the subtasks that have made their share durable.
+	// Acknowledged are the subtasks that have made their part of the checkpoint durable.
 	Acknowledged []int `json:"acknowledged"`
 	// Unaligned is true if the barrier was unaligned. InFlightBytes is the size of the in-flight
 	// records stored so far.
@@ -451,7 +459,8 @@ type SourcePartition struct {
 	Error string `json:"error,omitempty"`
 	// TransactionWaitSeconds is how long an open transaction has hidden the record at Position.
 	TransactionWaitSeconds int64 `json:"transaction_wait_seconds,omitempty"`
-	// UnservedSeconds is how long the broker has responded without the committed record at Position.
+	// UnservedSeconds is how long the broker has answered fetches without returning any record,
+	// although it has a committed one at Position.
 	UnservedSeconds int64 `json:"unserved_seconds,omitempty"`
 	// Records and Bytes count what was handed to the operators.
 	Records int64 `json:"records"`
@@ -526,7 +535,9 @@ type OperatorState struct {
 	Bytes   int64 `json:"bytes"`
 	// LimitBytes is the memory beyond which state goes to disk.
 	LimitBytes int64 `json:"limit_bytes"`
-	// DirtyBytes is the size of the changes that the last checkpoint froze, FrozenBytes of those not yet durable.
+	// A checkpoint freezes the changes since the previous one, and then stores them in the
+	// background. DirtyBytes is the size of the changes that the last checkpoint froze, and
+	// FrozenBytes is the size of the frozen changes that are not yet durable.
 	DirtyBytes  int64 `json:"dirty_bytes"`
 	FrozenBytes int64 `json:"frozen_bytes"`
 	// Hits and Misses count accesses to keys that were in memory and to others, as of the last checkpoint.
@@ -534,8 +545,8 @@ type OperatorState struct {
 	Misses int64 `json:"misses"`
 	// ReloadShare is the share of recent accesses that read an evicted key back from disk.
 	ReloadShare float64 `json:"reload_share,omitempty"`
-	// ChangedBytes counts what checkpoints froze since the state was opened, UploadedBytes what the
-	// checkpoint store got for it.
+	// ChangedBytes is the total size of the changes that checkpoints have frozen since the state
+	// was opened. UploadedBytes is how much was written to the checkpoint store for this state.
 	ChangedBytes  int64 `json:"changed_bytes"`
 	UploadedBytes int64 `json:"uploaded_bytes"`
 	// StoredBytes is the size of the state in its latest checkpoint.

@@ -12,7 +12,8 @@ var hashedField = regexp.MustCompile(`^\w+\$[0-9a-f]{12}(\$\w+)*$`)
 
 // Failure returns the error of a step for the header weir.error of a dead letter. If the error
 // names a field whose name is a hash, the result names the script's column instead. Other fields
-// keep their names, because the IDs of weir dlq list depend on them.
+// keep their names, because weir dlq list groups dead letters under an ID that is a hash of the
+// error text, and another name would change that ID.
 func (n *Names) Failure(step string, err error) error {
 	field, cause := columnerror.Split(err)
 	if n == nil || !hashedField.MatchString(field) {
@@ -22,7 +23,8 @@ func (n *Names) Failure(step string, err error) error {
 }
 
 // Explain returns the error of a step for a message. Unlike Failure, it replaces the name of any
-// field that the step computes by the script's column. It also words ErrKeylessRow for a script.
+// field that the step computes by the script's column. It also replaces ErrKeylessRow, whose advice
+// is for pipeline files, by an error with advice for SQL.
 func (n *Names) Explain(step string, err error) error {
 	if errors.Is(err, ErrKeylessRow) && n.Of(step).Line > 0 {
 		return keylessRowError{}
@@ -34,9 +36,9 @@ func (n *Names) Explain(step string, err error) error {
 	return n.Failure(step, err)
 }
 
-// Refusal is an error that keeps an edited job from starting, because of the records that the
-// checkpoint stores for one step. The interface lets a caller that knows the script rename that
-// step in the message.
+// Refusal is an error that keeps an edited job from starting, because the checkpoint has records
+// that still wait for one step. The interface lets a caller that knows the script rename that step
+// in the message.
 type Refusal interface {
 	error
 	// Step returns the name of that step.
@@ -45,7 +47,8 @@ type Refusal interface {
 	Worded(StepWords) error
 }
 
-// StepWords are the words for a step in a Refusal. The step's own name stands in for an empty one.
+// StepWords are the words for a step in a Refusal. If a field is empty, the message uses the step's
+// own name there.
 type StepWords struct {
 	// Subject names the step in a sentence, and DropName as the value of --drop-state.
 	Subject, DropName string

@@ -8,7 +8,8 @@ import (
 	"github.com/weirstream/weir/internal/report/columnerror"
 )
 
-// Location is the place in a script at which a record has failed. It is zero outside a script.
+// Location is the place in a script at which a record has failed. It is zero if no script defines
+// the failing step.
 type Location struct {
 	// View is a view or a table.
 	View string `json:"view,omitempty"`
@@ -33,10 +34,11 @@ func (l Location) WithinView() string {
 	return fmt.Sprintf("column %s, line %d", l.Column, l.Line)
 }
 
-// Locate returns the location of an error of a step. With a nil cause, that is the step's own.
+// Locate returns the place in the script at which step has failed with the error cause. If cause is
+// nil, it returns the location of the step itself.
 //
-// The column is the one that the step was computing. In a condition or a key, it is the one that the
-// step could not read.
+// The column is the one that the step was computing. If the step was evaluating a condition or a
+// key, which are not columns, it is the input column that the step could not read.
 func (n *Names) Locate(step string, cause error) Location {
 	item := n.Of(step)
 	if item.Line == 0 {

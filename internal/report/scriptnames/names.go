@@ -42,7 +42,8 @@ type Item struct {
 	// Key is the key of the item's own state, and RowKey that of the table of its results. Each is nil
 	// if it is unknown.
 	Key, RowKey []KeyColumn
-	// OneKey is true if the key of the item's own state has no columns.
+	// OneKey is true if the key of the item's own state has no columns, so that all records share
+	// one key.
 	OneKey bool
 	// Columns has the SQL for each field whose name is generated. InputColumns is the same for the
 	// fields of a join that the item reads.
@@ -120,7 +121,8 @@ func (n *Names) Places() map[string]Place {
 }
 
 // WithFormer returns names that also cover removed operators. places is the result of Places in a
-// checkpoint. The releases up to d4beb77 have stored none, so their removed steps belong to no view.
+// checkpoint. A checkpoint of release 0.4.0 or earlier has no places, so the view of a removed step
+// is unknown then.
 func (n *Names) WithFormer(places map[string]Place) *Names {
 	if n == nil {
 		return nil
@@ -131,7 +133,8 @@ func (n *Names) WithFormer(places map[string]Place) *Names {
 // View returns the view or the table of a step.
 func (n *Names) View(step string) string { return n.Of(step).View }
 
-// Has reports whether the current script has an item of a view or a table.
+// Has reports whether the current script defines an item that belongs to the view or the table of
+// that name.
 func (n *Names) Has(view string) bool {
 	for _, item := range n.Items {
 		if item.View == view {
@@ -142,7 +145,8 @@ func (n *Names) Has(view string) bool {
 }
 
 // Key returns the columns in the key of a step, or nil if they are unknown. The step NAME.rows
-// stores the results of the item NAME, so it has the key of those.
+// stores the results of the item NAME, so it has the item's RowKey. RowKey is also the fallback for
+// an item whose Key is nil.
 func (n *Names) Key(step string) []KeyColumn {
 	item := n.Of(step)
 	if step == stepname.Owner(step)+stepname.Rows || item.Key == nil {
@@ -151,7 +155,7 @@ func (n *Names) Key(step string) []KeyColumn {
 	return item.Key
 }
 
-// Column returns a field of a step as the script has it.
+// Column returns the name, or the SQL text, by which the script refers to a field of a step.
 func (n *Names) Column(step, field string) string {
 	if n == nil {
 		return field
@@ -176,7 +180,8 @@ func (n *Names) Step(step string) string {
 	return "the " + item.Clause + " of " + item.View
 }
 
-// Subject is Step, with the word "operator" in a job without a script.
+// Subject returns the same words as the method Step. In a job without a script, it returns
+// "operator NAME".
 func (n *Names) Subject(step string) string {
 	if n == nil {
 		return "operator " + step
@@ -195,8 +200,9 @@ func (n *Names) Flag(step string) string {
 	return step
 }
 
-// Part returns words for a step or one of its fields within its view, such as "GROUP BY, column total".
-// It is empty for a table.
+// Part returns words for a step or one of its fields within its view, such as "GROUP BY, column
+// total". It is empty if field is empty and the step computes no clause, as with the source of a
+// table.
 func (n *Names) Part(step, field string) string {
 	clause := n.Of(step).Clause
 	if field == "" {

@@ -3,8 +3,8 @@ package scriptnames
 import "cmp"
 
 // options translates the options of verbs into the words of a script. The messages that tell
-// whether an edited job can keep its state name these options. An entry has no article if those
-// messages supply one.
+// whether an edited job can keep its state name these options. An entry such as "time bound" lacks
+// "the", because those messages put their own article before it.
 var options = map[string]string{
 	"join.between":   "time bound",
 	"join.broadcast": "whether the JOIN has a key",
@@ -28,7 +28,8 @@ var options = map[string]string{
 	"window.zone":    "the time zone of the window",
 }
 
-// Terms gives a message about one step the words of the script. The zero Terms changes no name.
+// Terms translates the names of one step's options and fields into the words of the script, for use
+// in a message. The zero Terms changes no name.
 type Terms struct {
 	names *Names
 	step  string
@@ -37,8 +38,8 @@ type Terms struct {
 // Terms returns the terms for a step.
 func (n *Names) Terms(step string) Terms { return Terms{n, step} }
 
-// Option returns the words for an option of a verb, such as top.by. An operator from a pipeline file
-// keeps the names of its options.
+// Option returns the words for an option of a verb, such as top.by. If the step computes no SQL
+// clause, as with an operator from a pipeline file, Option returns path unchanged.
 func (t Terms) Option(path string) string {
 	if t.names.Of(t.step).Clause == "" {
 		return path

@@ -34,7 +34,8 @@ func (s *elementScope) add(name string, column *expr.Expr) {
 	s.columns = append(s.columns, column)
 }
 
-// declare adds the columns of f, and reports whether its list of names fits them.
+// declare adds the columns of the UNNEST f. If f renames them, as in AS t(a, b), declare fails
+// unless there is one name for each column. It reports whether it has succeeded.
 func (s *elementScope) declare(b *Binder, f *syntax.From) bool {
 	s.alias = f.Alias.Text
 	if element := s.element(); element.Type.Kind == types.Struct {
@@ -93,7 +94,8 @@ func (s *elementScope) isMisspelled(e *syntax.Expr) bool {
 	return inQuery && nearest.Hint(e.Name.Text, s.names) != "" && !s.isKnownOutside(e)
 }
 
-// isKnownOutside reports whether the enclosing query has the column e, or an enclosing UNNEST its alias.
+// isKnownOutside reports whether the name e also has a meaning outside this subquery: it is a column
+// of the enclosing query, or it is qualified with the alias of an enclosing UNNEST.
 func (s *elementScope) isKnownOutside(e *syntax.Expr) bool {
 	switch outer := s.outer.(type) {
 	case *elementScope:

@@ -16,8 +16,8 @@ const maxTotalWeight = 64 << 20
 
 // Resolver finds what the names of an expression read.
 type Resolver interface {
-	// Resolve returns the meaning of e if e reads the record, and otherwise nil. It is not nil for
-	// a syntax.Column.
+	// Resolve returns the meaning of e if e reads the record, and otherwise nil. For a
+	// syntax.Column it must never return nil, because Bind has no other way to check a column.
 	Resolve(b *Binder, e *syntax.Expr) *expr.Expr
 }
 
@@ -36,8 +36,8 @@ type OuterNames interface {
 	Knows(e *syntax.Expr) bool
 }
 
-// Binder checks expressions. After an error it returns one with the trait expr.HasError, about which
-// nothing more is reported.
+// Binder checks expressions. After an error, its methods return an invalid expression, which has
+// the trait expr.HasError. Expressions that contain it report no further errors.
 type Binder struct {
 	*syntax.Report
 	// Weight is the sum of expr.Expr.Weight over the expressions checked so far. The weight of an
@@ -67,10 +67,13 @@ func (b *Binder) Refuse(at syntax.Pos, what, instead string) *expr.Expr {
 	return expr.Invalid()
 }
 
-// Exhausted reports whether the check has given up.
+// Exhausted reports whether the check has given up, because it has reported the maximum number of
+// errors, or the script's expressions are too large.
 func (b *Binder) Exhausted() bool { return b.Full() || b.Weight > maxTotalWeight }
 
-// Place returns a copy of e with a position, and counts it towards the limits.
+// Place returns a copy of e with a position, and counts its weight towards the limits. The weight
+// that e inherits from earlier steps is capped at expr.MaxInherited, because the compiler replaces
+// a longer text by its digest.
 func (b *Binder) Place(at syntax.Pos, e *expr.Expr) *expr.Expr {
 	placed := *e
 	placed.Pos, placed.Weight = at, min(e.Weight, len(e.Text)+expr.MaxInherited)
@@ -110,9 +113,11 @@ func (b *Binder) Bind(names Resolver, e *syntax.Expr) *expr.Expr {
 		bound = b.explicitCast(e, b.Bind(names, e.Args[0]))
 	case e.Kind == syntax.Member:
 		bound = b.Member(b.Bind(names, e.Args[0]), e.Name)
+	// A call of a function that the script declares, or any call inside TABLE(...).
 	case e.Function != nil, e.InFrom:
 		bound = bindUserCall(b, names, e)
-	// Only a call such as RAND() or UUID() has a site.
+	// Only a call such as RAND() or UUID() has a Site, which is a label that tells it from other
+	// calls of the same function.
 	case e.Site != "":
 		bound = bindUnrepeatable(b, names, e)
 	case e.Kind == syntax.Call:
@@ -165,6 +170,8 @@ func (b *Binder) Storable(e *expr.Expr) *expr.Expr {
 // may also spell out a conversion that an earlier check has added; see package implied.
 func (b *Binder) explicitCast(e *syntax.Expr, arg *expr.Expr) *expr.Expr {
 	WarnOfLostFraction(b, arg, e.Type)
+	// In a script, a timestamp is held as milliseconds, which is faster, if the operand cannot have
+	// finer digits.
 	if b.Digits != nil {
 		e = new(*e)
 		e.Type = e.Type.Holding(arg.Type)
@@ -181,7 +188,8 @@ func (b *Binder) explicitCast(e *syntax.Expr, arg *expr.Expr) *expr.Expr {
 		return b.Refuse(e.Pos, "casting "+arg.Type.String()+" to STRING in a time zone", "cast its times one by one")
 	case e.Text == "TRY_CAST":
 		return b.tryCast(e.Pos, arg, e.Type)
-	// The text names an implied cast from a string to a time, which must stay that kind of cast.
+	// e spells out an implied cast from a string to a time, such as IMPLIED_CAST. That gives null
+	// for an invalid text, so it must not become an ordinary CAST, which would fail.
 	case implied.Explicit(e.Text) != e.Text && readsAsTime(arg, e.Type):
 		converted := b.impliedCast(e.Text, arg, e.Type)
 		if converted.Op == expr.Cast {
@@ -244,6 +252,8 @@ func (b *Binder) Apply(at syntax.Pos, name string, args ...*expr.Expr) *expr.Exp
 	if err != nil {
 		return b.Fail(at, "%v", err)
 	}
+	// A string that is read as a timestamp must not be cut to milliseconds only because another
+	// argument is held that way. Start again with that argument at its declared precision.
 	if finer := b.withDeclaredDigits(args, wanted); finer != nil {
 		return b.Apply(at, name, finer...)
 	}
@@ -254,6 +264,8 @@ func (b *Binder) Apply(at syntax.Pos, name string, args ...*expr.Expr) *expr.Exp
 		if arg.Type.IsNested() && comparesArgument(f.Name, i, len(args)) && b.distorts(arg.Type, to) {
 			return b.Refuse(at, "comparing "+arg.Type.String()+" as "+to.String(), "give the members one type with CAST")
 		}
+		// The function reads this string as a time, as in ts = '2026-01-31'. ReadsTimes names the
+		// cast for that.
 		if f.ReadsTimes != "" && readsAsTime(arg, to) {
 			converted[i] = b.impliedCast(f.ReadsTimes, arg, to)
 			continue
@@ -265,6 +277,8 @@ func (b *Binder) Apply(at syntax.Pos, name string, args ...*expr.Expr) *expr.Exp
 			converted[i] = expr.CastTo(arg, to)
 		}
 	}
+	// This function computes a subquery over an array. Its result type depends on expressions that
+	// are quoted in its arguments, so the type rule cannot give it.
 	if f.Name == function.SelectedValues {
 		return selectedValues(b, at, converted)
 	}
@@ -273,7 +287,9 @@ func (b *Binder) Apply(at syntax.Pos, name string, args ...*expr.Expr) *expr.Exp
 	return e
 }
 
-// heldAlike reports whether two types of integers or of timestamps have one representation.
+// heldAlike reports whether two types of integers or of timestamps have the same representation at
+// run time, so that no cast is needed. A Fine timestamp, which has digits below a millisecond, is
+// held differently from the others.
 func heldAlike(a, b types.Type) bool {
 	return a.IsInteger() && b.IsInteger() || a.IsTimestamp() && b.IsTimestamp() && a.Fine == b.Fine
 }

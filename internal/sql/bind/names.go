@@ -9,7 +9,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// Find returns the index of the only match of name, or -1 after an error. what is column or table.
+// Find returns the index of the only match of name in names. Otherwise it returns -1, and reports
+// an error unless the check has already given up (Exhausted). The parameter what is "column" or
+// "table", for the message.
 func (b *Binder) Find(what string, name syntax.Name, names []string) int {
 	switch found := syntax.MatchNames(name, names); {
 	case len(found) == 1:

@@ -39,7 +39,8 @@ func (b *Binder) Row(names Resolver, e *syntax.Expr) *expr.Expr {
 }
 
 // equalFields checks = or IN between rows that are all written as lists, such as (a, b) = (1, 2).
-// Those are compared field by field, so a null field equals nothing. It returns nil for other operands.
+// That becomes a = 1 AND b = 2, so a comparison with a null field is never true. It returns nil for
+// other operands.
 func (b *Binder) equalFields(names Resolver, e *syntax.Expr) *expr.Expr {
 	isOther := func(arg *syntax.Expr) bool { return !syntax.IsList(arg) }
 	if slices.ContainsFunc(e.Args, isOther) {
@@ -85,7 +86,8 @@ func (b *Binder) Sortable(at syntax.Pos, e *expr.Expr) *expr.Expr {
 }
 
 // formatsNestedInstant reports whether a valid cast makes one string of a nested value with a
-// TIMESTAMP_LTZ. That string would show the time in UTC.
+// TIMESTAMP_LTZ. That string would show the time in UTC, so the caller refuses the cast if the
+// session has a time zone.
 func formatsNestedInstant(from, to types.Type) bool {
 	if !from.IsNested() {
 		return false

@@ -17,18 +17,19 @@ import (
 //	SELECTED_VALUES(items, 'element.price > outer1', 'element.price', least)
 //
 // Its arguments are the array, a condition, a value, and then the values of the enclosing row that
-// those two read as outer1, outer2 and so on. The example leaves out the types. This file checks
-// such a call.
+// the condition and the value read as outer1, outer2 and so on. Here outer1 is the enclosing row's
+// column least. The example leaves out the types. This file checks such a call.
 
 // Selection has the two expressions that a call of SELECTED_VALUES computes for each element. The call
-// holds them as texts, so that no rewrite of a plan takes an element for a field of the record.
+// holds them as string literals. If they were subexpressions, code that rewrites the plan would
+// mistake their references to the element for references to fields of the record.
 type Selection struct {
 	Condition, Value *expr.Expr
-	// Fields has the names that they read: the element, its position, and then each further argument.
+	// Fields has the names that they read: the element, its position, and then outer1, outer2 and so on.
 	Fields []string
 }
 
-// outerField returns the name of a further argument, by its index among those.
+// outerField returns the name for value i of the enclosing row: outer1 for 0.
 func outerField(i int) string { return fmt.Sprint("outer", i+1) }
 
 // SelectionOf checks the texts among the arguments of SELECTED_VALUES. args[0] is the array,

@@ -36,7 +36,8 @@ func standalone(text syntax.Source, fields Resolver) (*expr.Expr, *syntax.Error)
 }
 
 // Resolve implements Resolver. It handles the reads of a field and of the other parts of a record,
-// each with an optional ::TYPE. A stated type replaces the declared one, and is no cast.
+// each with an optional ::TYPE. Here ::TYPE is not a cast: the field is read directly as that type,
+// in place of its declared one.
 func (fields Fields) Resolve(b *Binder, e *syntax.Expr) *expr.Expr {
 	var stated types.Type
 	if e.Kind == syntax.Cast && e.Text == "::" {
@@ -45,7 +46,8 @@ func (fields Fields) Resolve(b *Binder, e *syntax.Expr) *expr.Expr {
 	if e.Kind == syntax.Call && (e.Text == "KEY" || e.Text == "VALUE" || e.Text == "METADATA") {
 		return b.part(e, stated)
 	}
-	// This call has only one valid form, which reads the Kafka timestamp.
+	// KAFKA_METADATA reads the Kafka timestamp even if the event time has replaced it. It takes no
+	// other argument than 'timestamp', and needs a stated type.
 	if syntax.IsCallOf(e, implied.KafkaMetadata) {
 		if stated.Kind == types.Invalid || len(e.Args) != 1 || e.Args[0].Text != "timestamp" {
 			return b.Fail(e.Pos, "expected %s('timestamp')::TIMESTAMP_LTZ(3)", e.Text)
@@ -109,7 +111,7 @@ func keyPath(b *Binder, e *syntax.Expr, t types.Type) *expr.Expr {
 	return expr.New(expr.Part, "KEY", t, path...)
 }
 
-// Canonical returns the expression whose FullText is given.
+// Canonical builds an expression again from its canonical text, as Expr.FullText returns it.
 func Canonical(text string) (*expr.Expr, *syntax.Error) {
 	return standalone(syntax.Source(text), canonicalNames{})
 }
@@ -118,8 +120,8 @@ func Canonical(text string) (*expr.Expr, *syntax.Error) {
 type canonicalNames struct{}
 
 func (names canonicalNames) Resolve(b *Binder, e *syntax.Expr) *expr.Expr {
-	// The script's declaration of the function is not available here, so the stated type is its
-	// result.
+	// The script's declaration of the function is not available here, so the type after :: is taken
+	// as the type of its result.
 	if e.Kind == syntax.Cast && e.Text == "::" && syntax.IsCallOf(e.Args[0], expr.UserCall) {
 		var args []*expr.Expr
 		for _, arg := range e.Args[0].Args {

@@ -11,8 +11,8 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// AVG of the integers 1 and 2 is 1, and so is 3 / 2. This file warns where a script shows that it
-// expects 1.5, as in ROUND(AVG(n), 1).
+// An average or a division of integers drops the fraction: the AVG of 1 and 2 gives 1, and 3 / 2
+// gives 1. This file warns where a script shows that it expects 1.5, as in ROUND(AVG(n), 1).
 
 // withTruncation returns bound, which is the checked call e. If e is an AVG or a division of
 // integers, it returns a copy with a Truncation, which has the call as written and with the cast
@@ -42,7 +42,9 @@ func withTruncation(e *syntax.Expr, bound *expr.Expr) *expr.Expr {
 	return &marked
 }
 
-// sketch returns an operand for a message. It spells out columns, numbers and plain aggregates.
+// sketch returns an operand for a message. It spells out columns, literals and plain aggregates.
+// Anything else becomes "(...)", including a column with a generated table alias (DerivedMark),
+// which the user would not recognize.
 func sketch(e *syntax.Expr) string {
 	switch {
 	case e.Kind == syntax.Star:
@@ -79,7 +81,9 @@ func warnOfTruncatedArguments(b *Binder, e *syntax.Expr, args []*expr.Expr) {
 }
 
 // readsFraction reports whether a fraction can change the result of a rounding function. rest has
-// the arguments after the number.
+// the arguments after the number, of which the first is the number of decimal places. TRUNCATE to 0
+// places drops the fraction anyway. With negative places, or places that are no literal, the result
+// is false.
 func readsFraction(function string, rest []*expr.Expr) bool {
 	if len(rest) == 0 {
 		return function != "TRUNCATE"

@@ -8,11 +8,13 @@ import (
 
 // bindUserCall checks a call of a function that CREATE FUNCTION declares. The result is an
 // expr.UserCall with the function's name, and one ROW that has the arguments under the names of the
-// parameters. A function without parameters gets TRUE in place of that ROW. A call that must stay
-// separate from equal calls also gets its position in the script.
+// parameters. A function without parameters gets TRUE in place of that ROW. Equal calls normally
+// share one result. A call that needs a result of its own (e.Separate) gets its position in the
+// script as a further argument, which makes it differ from all others.
 func bindUserCall(b *Binder, names Resolver, e *syntax.Expr) *expr.Expr {
 	f := e.Function
 	switch {
+	// Bind also passes each call inside TABLE(...), even if its function is not declared.
 	case f == nil:
 		return b.Fail(e.Pos, "unknown table function %s; declare it with CREATE FUNCTION ... RETURNS TABLE (...)", e.Text)
 	case f.Table && !e.InFrom:
@@ -35,7 +37,8 @@ func bindUserCall(b *Binder, names Resolver, e *syntax.Expr) *expr.Expr {
 		}
 
 		value = b.Zone.Cast(value, param.Type)
-		// The type has times or bytes, which the function gets as the strings of JSON output.
+		// The function gets its arguments as JSON, which has no times or bytes. If the type
+		// contains any, JSON_TIME turns them into the strings that JSON output has for them.
 		if param.Type.Written() != param.Type {
 			value = b.Apply(e.Pos, "JSON_TIME", value, expr.StringLiteral("T"))
 		}

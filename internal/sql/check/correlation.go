@@ -106,10 +106,10 @@ func (s *subquery) openParts(rows correlation) []relation.Column {
 	return (&relation.Side{Input: rows.in.Relation, Columns: rows.in.Names.Columns}).OpenParts(values)
 }
 
-// perOuterRow applies the query step separately to the rows of each enclosing row. It adds the
-// inner values of the links to GROUP BY or DISTINCT, and turns LIMIT into a ROW_NUMBER that is
-// partitioned by them. role is a suffix for the names of the new steps, such as "-value". The
-// result is empty after an error.
+// perOuterRow rewrites step, a query over rows, so that it applies separately to the rows that
+// belong to each enclosing row. It adds the inner values of the links to GROUP BY or DISTINCT, and
+// turns LIMIT into a ROW_NUMBER that is partitioned by them. role is a suffix for the names of the
+// new steps, such as "-value". The result is empty after an error.
 func (s *subquery) perOuterRow(role string, rows correlation, step *syntax.Select) correlation {
 	if s.outer.failed() {
 		return correlation{}
@@ -147,7 +147,7 @@ func (s *subquery) perOuterRow(role string, rows correlation, step *syntax.Selec
 		if o.Offset > 0 {
 			place := func(n int) *syntax.Expr { return syntax.LiteralAt(o.Pos, types.BigInt, strconv.Itoa(o.Offset+n)) }
 			step.Qualify = syntax.CallAt(o.Pos, "BETWEEN", number, place(1), place(o.Limit))
-		} else if o.Limit == 0 { // a top-N has at least one row
+		} else if o.Limit == 0 { // a top-N needs N >= 1, so LIMIT 0 becomes WHERE FALSE
 			step.Qualify, step.Where = nil, syntax.LiteralAt(o.Pos, types.Boolean, "FALSE")
 		}
 	}
@@ -174,8 +174,9 @@ func (s *subquery) withParameters(
 ) (*clause.Input, []link, *syntax.Select) {
 	o := s.outer
 	// The values come from the enclosing input without its subqueries (base), unless this subquery
-	// reads a column that only one of their joins has added.
-	source := *o.base // with the earlier joins, each further subquery would double the changes
+	// reads a column that only one of their joins has added. An input with those joins would feed
+	// both sides of the next join, so each further subquery would double the number of changes.
+	source := *o.base
 	isJoined := func(e *syntax.Expr) bool { return rows.isOuter(e) && !o.base.Names.Knows(e) }
 	if step.Contains(isJoined) || syntax.AllOf(rows.conditions).Contains(isJoined) {
 		source = *o.in

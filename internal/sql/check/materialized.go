@@ -13,7 +13,7 @@ import (
 // view's columns, and an INSERT from the one into the other. This file makes the last two, and
 // warns of a materialized view that the job would never compute.
 
-// createView checks CREATE VIEW.
+// createView checks CREATE VIEW, and records in c.viewInputs which tables and views the view reads.
 func createView(c *checker, v *syntax.View) {
 	start := progressOf(c)
 	declareView(c, v)
@@ -52,13 +52,15 @@ func writeView(c *checker, v *syntax.View) {
 	if target == nil || start.hasNewErrors(c) {
 		return
 	}
+	// Stream is set for the connector pipeline, which stands for a stream of a pipeline file.
 	if !target.Table.Upsert || target.Table.Stream != "" {
 		c.Errorf(name.Pos, "a materialized view needs 'connector' = 'upsert-kafka' or 'jdbc'; remove the option")
 		return
 	}
 
 	out, _ := inEitherForm(c, func() *relation.Output { return insertInto(c, target, insert) })
-	if !c.tables.InMemory { // the caller has no topics
+	// With InMemory, the script runs without Kafka, so there is no topic to write the view to.
+	if !c.tables.InMemory {
 		c.script.Inserts = append(c.script.Inserts, out)
 	}
 }
@@ -132,7 +134,8 @@ func (v *viewInputs) noteInserted() {
 }
 
 // warnOfUnreadViews warns of each materialized view without a topic that no INSERT reads. Only a
-// job gets the warning. A caller that runs SELECT statements may read the view with one of those.
+// job, which skips SELECT statements, gets the warning. A caller that runs them may read the view
+// with one of those.
 func warnOfUnreadViews(c *checker) {
 	if !c.tables.SkipsSelects {
 		return

@@ -48,7 +48,9 @@ func sortOutside(c *checker, name string, s *syntax.Select) *relation.Relation {
 	r.Columns = r.Columns[:len(r.Columns)-added]
 	for _, key := range s.Order.By {
 		if key.Expr.Kind == syntax.Literal && key.Expr.Type.IsInteger() {
-			c.AtPosition(key.Expr, r.Columns, "ORDER BY") // reports the position of an added column
+			// A position such as ORDER BY 3 was accepted even if it names one of the added columns.
+			// Check it again without them, only for the error.
+			c.AtPosition(key.Expr, r.Columns, "ORDER BY")
 		}
 	}
 	return r

@@ -21,7 +21,7 @@ func (s *subquery) call(name string, args ...*syntax.Expr) *syntax.Expr {
 
 func (s *subquery) null() *syntax.Expr { return syntax.LiteralAt(s.expr.Pos, types.Null, "NULL") }
 
-// value joins what the result of s needs, and returns the expression that computes the result.
+// value adds the joins that the result of s needs, and returns the expression for that result.
 // s.present is set for an aggregate without GROUP BY, whose single row is joined already. It is the
 // condition under which that row exists.
 func (s *subquery) value() *syntax.Expr {
@@ -57,18 +57,22 @@ func (s *subquery) scalar() *syntax.Expr {
 		return s.joinValues("-value", s.rows, false, value)[0]
 	}
 	picked := s.anyOf(value)
-	if s.selectsOneRow() { // the group keeps the subquery's key out of that of the result
+	// No count is needed then. The row is still aggregated, because a direct join would make the
+	// subquery's unique key a part of the key of the join's results.
+	if s.selectsOneRow() {
 		return s.aggregated("-value", s.rows, picked)[0]
 	}
 	count := s.call("COUNT", syntax.LiteralAt(s.expr.Pos, types.Int, "1"))
 	results := s.aggregated("-value", s.rows, picked, count)
+	// If the rows can change, the count can be 2 for a moment. Package lower refuses that in a job.
 	if !s.outer.failed() {
 		s.outer.in.Join.CountsChangingRows = !onlyGainsRows(s.rows.in.Relation)
 	}
 	return s.call("ONLY_ROW", results...)
 }
 
-// anyOf returns an aggregate that gives one of the values of the rows.
+// anyOf returns an aggregate that gives one of the values of the rows. That is MAX, or for a nested
+// type, the first element of a list of the values.
 func (s *subquery) anyOf(value *syntax.Expr) *syntax.Expr {
 	if !s.bothScopes(s.rows).Try(value).Type.IsNested() {
 		return s.call("MAX", value)
@@ -76,13 +80,14 @@ func (s *subquery) anyOf(value *syntax.Expr) *syntax.Expr {
 
 	one := syntax.LiteralAt(s.expr.Pos, types.Int, "1")
 	list := s.call("ARRAY_AGG", value, one)
-	list.Listing = &syntax.Listing{By: []syntax.Direction{{}}} // a sorted list can follow updates
+	// Over rows that can change, ARRAY_AGG needs an ORDER BY. This one sorts by the constant 1.
+	list.Listing = &syntax.Listing{By: []syntax.Direction{{}}}
 	return s.call("ITEM", list, one)
 }
 
 // selectsOneRow reports whether the subquery has at most one row for each enclosing row. That is so
-// with LIMIT 1, or if WHERE equates with a constant each part of the unique key that no equality
-// with the enclosing query fixes.
+// with LIMIT 1. It is also so if each part of the subquery's unique key is fixed, either by an
+// equality with the enclosing query, or by an equality with a constant in WHERE.
 func (s *subquery) selectsOneRow() bool {
 	if order := s.expr.Query.Order; order != nil && order.Limit == 1 {
 		return true
@@ -137,8 +142,9 @@ func onlyGainsRows(r *relation.Relation) bool {
 	return onlyGainsRows(r.Query.Input)
 }
 
-// exists joins what it needs, and returns an expression that is true if a row of the subquery meets
-// the conditions. It uses MAX(1), which unlike a count does not change with each row.
+// exists adds a join, and returns an expression that is true if a row of the subquery meets the
+// conditions. It uses MAX(1), which unlike a count does not change with each row. role is a suffix
+// for the names of the new steps.
 func (s *subquery) exists(role string, conditions ...*syntax.Expr) *syntax.Expr {
 	one := s.call("MAX", syntax.LiteralAt(s.expr.Pos, types.Int, "1"))
 	return s.call("NOT", s.call("IS NULL", s.aggregated(role, s.rows.where(conditions...), one)[0]))
@@ -164,7 +170,8 @@ func (s *subquery) anyRow() *syntax.Expr {
 		return result(s.exists("-exists", s.comparisons()...), unknown(s.aggregated("-nulls", s.rows, nulls)[0]))
 	}
 
-	// MIN and MAX would order the strings as text, and no type holds all their values exactly.
+	// MIN and MAX would order the strings as text, not as numbers. An implicit cast is no way out,
+	// because no numeric type holds exactly every number that a string can spell.
 	names := s.bothScopes(s.rows)
 	if names.Try(value).Type.Kind == types.String && names.Try(operand).Type.IsNumber() {
 		s.outer.c.Unsupported(s.expr.Pos, "comparing a number with ANY or ALL of some strings",

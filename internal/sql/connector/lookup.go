@@ -72,7 +72,8 @@ func partialCache(o *options) (cache []Setting) {
 	return completeCache(cache, ttl, missing)
 }
 
-// legacyCache takes the options of Flink before 1.16, which have no cache without a number of rows.
+// legacyCache takes the cache options of Flink before 1.16. It returns nil, for no cache, unless
+// 'lookup.cache.max-rows' is set.
 func legacyCache(o *options) []Setting {
 	rows, limited := o.take("lookup.cache.max-rows")
 	missing := o.choose("lookup.cache.caching-missing-key", "true", "false") != "false"
@@ -94,8 +95,9 @@ func legacyCache(o *options) []Setting {
 }
 
 // completeCache adds the keys cache.ttl and cache.missing to cache. missing tells whether a key
-// without a row is cached. It returns nil, for no cache, if a limit is zero. Duration spells a zero
-// time as Forever.
+// without a row is cached. It returns nil, for no cache, if a limit is zero. For a time, zero is the
+// constant Forever, which Duration returns for it. The text "forever" from partialCache is a
+// different value, and means no limit.
 func completeCache(cache []Setting, ttl syntax.Option, missing bool) []Setting {
 	cache = append(cache, setting(ttl, "cache.ttl"))
 	isZero := func(s Setting) bool { return s.expanded() == "0" || s.Value == Forever }

@@ -17,8 +17,8 @@ func (e *Expr) ComparesTextWithNumber() bool {
 }
 
 // OperationCanFail reports whether the outermost operation of e can cause an error for some record,
-// as a division or a CAST to a number can. It does not look at the operations in the arguments. A
-// call counts as failing unless it is known to be safe.
+// as a division or a CAST to a number can. It does not look at the operations in the arguments. To
+// be safe, it reports true for every function that is not known to always have a result.
 func OperationCanFail(e *Expr) bool {
 	if e.Constant() {
 		return false
@@ -51,8 +51,9 @@ func OperandsOfAnd(e *Expr) (all []*Expr) {
 }
 
 // Conjuncts splits e as OperandsOfAnd does, for a caller that computes each operand only if all
-// earlier ones are true. A plain a AND b also computes b if a is null. If such an expression can
-// fail, a split could hide its error, so Conjuncts returns it whole.
+// earlier ones are true. A plain a AND b differs from that: it also computes b if a is null. After a
+// split, an error of b would be missed in that case. So if e can fail and has such a plain AND,
+// Conjuncts returns it whole.
 func (e *Expr) Conjuncts() []*Expr {
 	if e.CanFail() && !stopsAtNull(e) {
 		return []*Expr{e}

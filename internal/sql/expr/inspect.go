@@ -49,7 +49,9 @@ func (e *Expr) Repeatable() bool {
 func KeepsArguments(e *Expr) bool {
 	switch e.Name {
 	case "CAST":
-		if e.Op == Cast && e.Args[0].Type.IsNested() && !e.Type.IsNested() { // [a, b] may have one element or two
+		// A nested value loses its structure as a string: ARRAY['a, b'] and ARRAY['a', 'b'] both become
+		// [a, b].
+		if e.Op == Cast && e.Args[0].Type.IsNested() && !e.Type.IsNested() {
 			return false
 		}
 		return e.Op == Cast && unique.KeepsApart(withoutZone(e.Args[0]).Type, e.Type)
@@ -62,7 +64,8 @@ func KeepsArguments(e *Expr) bool {
 	return false
 }
 
-// withoutZone returns the argument of FROM_LOCAL, whose result has the same digits of a second.
+// withoutZone returns the time that e converts if e is a call of FROM_LOCAL, and otherwise e. That
+// call keeps the digits after the seconds, so its argument tells whether a cast loses any.
 func withoutZone(e *Expr) *Expr {
 	if e.Op == Call && e.Name == "FROM_LOCAL" {
 		return e.Args[0]
@@ -94,7 +97,8 @@ func Site(e *Expr) string {
 // CallsFunction reports whether e calls a function of the script. e may be nil.
 func (e *Expr) CallsFunction() bool { return e.Contains(IsUserCall) }
 
-// IsSupplied reports whether e is a value that an operator supplies, such as the seed of RAND().
+// IsSupplied reports whether e is a random seed, a UUID or the current watermark. An expression cannot
+// compute those from the record, so a separate operator supplies them, as for a user's function.
 func IsSupplied(e *Expr) bool {
 	names := []string{function.SuppliedRandom, function.SuppliedUUID, function.SuppliedWatermark}
 	return IsUserCall(e) && slices.Contains(names, e.Args[0].Name)

@@ -8,8 +8,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// FullText returns the text from which the binder builds the same expression. It adds the Site of
-// each call to Text, and tells implied conversions from explicit ones.
+// FullText returns the text from which the binder builds the same expression. It has two details that
+// the field Text omits: the Site of each call, and whether a conversion is implied or explicit. Only
+// an expression with the trait abridged has such details.
 func (e *Expr) FullText() string {
 	if !e.Has(abridged) {
 		return e.Text
@@ -58,7 +59,9 @@ func callText(name string, args []string) string {
 		if len(args) == 1 {
 			return "(" + name + "(" + args[0] + "))"
 		}
-		if name == "->>" { // it binds as tightly as ::
+		// ->> binds as tightly as ::, so without parentheses, a type after the right operand would apply
+		// to the whole operation.
+		if name == "->>" {
 			return "(" + args[0] + " ->> (" + args[1] + "))"
 		}
 		return "(" + args[0] + " " + name + " " + strings.Join(args[1:], " ESCAPE ") + ")"

@@ -1,7 +1,8 @@
 package function
 
-// Foreign lists functions of ksqlDB, of hosted versions of Flink, and of databases. The manual leaves
-// them out, because the error for each one has its advice.
+// Foreign lists functions of ksqlDB, of hosted versions of Flink, and of databases that Weir does
+// not have. A script that calls one gets an error that says what to write instead (see Missing), so
+// the manual does not list them.
 func Foreign() []Lack {
 	const (
 		renamed = "use the function that Flink has"

@@ -19,10 +19,10 @@ import (
 // arrivalUse is a part of a script whose results follow the order in which the records of a key arrive.
 type arrivalUse struct {
 	pos syntax.Pos
-	// subject begins the warning.
+	// subject names this part of the script at the start of the warning, such as "LAST_VALUE".
 	subject string
 	input   *relation.Relation
-	// key reads input.
+	// key computes, from a record of input, the key within which the order matters.
 	key *expr.Expr
 }
 
@@ -171,8 +171,8 @@ func isPartitionedBy(r *relation.Relation, parts []*expr.Expr) bool {
 	return false
 }
 
-// hasGroupKey reports whether parts has the whole key of g. A window over a table has its bounds in that
-// key, and any value that is computed from a bound stands for them.
+// hasGroupKey reports whether parts has the whole key of g. A window over a table has its bounds in
+// that key, and if parts has any value that is computed from a bound, all bounds count as present.
 func hasGroupKey(parts []*expr.Expr, g *relation.Group) bool {
 	isKeyTime := func(e *expr.Expr) bool { return e.Op == expr.Part && e.Name == "KEY" && e.Type.IsTimestamp() }
 	hasBound := g.Window != nil && slices.ContainsFunc(parts, func(e *expr.Expr) bool { return e.Contains(isKeyTime) })
@@ -214,7 +214,8 @@ func joinsWindows(r *relation.Relation) bool {
 }
 
 // hasChosenOrder reports whether this is a local run, or the script sets 'weir.order' to 'time' or
-// 'arrival'. The order of arrival then needs neither a warning nor another form of a lookup.
+// 'arrival'. The order of arrival then needs no warning, and lookups need not be turned into
+// broadcasts to keep it (key_order.go).
 func (o *Options) hasChosenOrder() bool {
 	return o.Local != nil || o.Script.Session.InTimeOrder || o.Script.Session.AcceptsArrival
 }
@@ -227,7 +228,9 @@ func (l *lowering) warnOfArrival(u *arrivalUse) {
 		return
 	}
 	path := u.keyPath()
-	if path.partitioned || slices.ContainsFunc(upstream(nil, u.input), joinsWindows) { // the watermark orders windows
+	// A join of the results of windows needs no warning either, because the watermark releases the
+	// windows in order.
+	if path.partitioned || slices.ContainsFunc(upstream(nil, u.input), joinsWindows) {
 		return
 	}
 
@@ -236,8 +239,8 @@ func (l *lowering) warnOfArrival(u *arrivalUse) {
 	}
 	for _, route := range u.routes() {
 		// Look for a lookup that reorders the records only because the table declares no key. With
-		// a declared key, key_order.go keeps the order. After a regrouping, a declaration would not
-		// help.
+		// a declared key, key_order.go keeps the order. If a step on the route distributes the
+		// records by another key (route.regrouping), a declaration would not help.
 		if route.declared || route.scattering == nil || route.regrouping != nil {
 			continue
 		}
@@ -261,11 +264,12 @@ func (l *lowering) orderFor(s *stream, r *relation.Relation, role string, u *arr
 		return
 	}
 
-	if r.Over == nil { // that verb ignores tombstones
+	if r.Over == nil { // the verb over ignores tombstones by itself
 		l.dropTombstones(s, r)
 	}
 	o := l.stateful(s, r, role, "stream; records wait for the watermark")
-	if r.Query == nil { // the rows of an output have their keys already
+	// If r is a query, it is the query of an output, whose SELECT list has already set the key.
+	if r.Query == nil {
 		o.setExpr("key", u.key)
 	}
 	o.set("filter", "true")

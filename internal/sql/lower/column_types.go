@@ -13,12 +13,15 @@ import (
 // of days. This file lists the declared types of a table in the source's option column_types, so
 // that the source can convert them.
 
-// columnTypes lets a source convert Debezium's values to the declared types of t.
+// columnTypes lets a source convert Debezium's values to the declared types of t. A table with a
+// File needs no conversion, because its input is plain JSON without Debezium's encodings.
 func (l *lowering) columnTypes(s section, t *tabledef.Table) {
 	if !t.FromDebezium() || t.File != "" {
 		return
 	}
-	if t.AvroEvents && l.Local != nil { // a local run gets the values as JSON
+	// A local run gets the Avro values as JSON, so the source cannot see their schema. The setting
+	// encoding.time: schema tells it that a schema has already turned all times into text.
+	if t.AvroEvents && l.Local != nil {
 		s.sub("encoding").setDefault("time", "schema")
 	}
 
@@ -27,8 +30,9 @@ func (l *lowering) columnTypes(s section, t *tabledef.Table) {
 		w.write(c.Name.Text, c.Type)
 	}
 	for _, c := range t.KeyColumns() {
-		// Debezium writes an interval as microseconds. In a key they are converted only if the
-		// option encoding.time says so.
+		// Debezium writes an interval as microseconds. In the key of a change event, they are
+		// converted only if the option encoding.time is set. A flattened event, which has only the
+		// row, needs no warning, because the source always converts its key by column_types.
 		if c.Type.IsInterval() && !t.Flattened && t.SourceKey("encoding.time") == "" {
 			l.report.Warnf(c.Name.Pos, "in the key, the microseconds of %s are read as they are; "+
 				"to convert them, set 'weir.encoding.time'", c.Name.Text)
@@ -39,8 +43,8 @@ func (l *lowering) columnTypes(s section, t *tabledef.Table) {
 // columnTypeWriter writes the entries of column_types for one column.
 type columnTypeWriter struct {
 	source section
-	// timeDigits has the declared precision of each TIME in the column that has not been written
-	// yet, or -1 for one without a precision.
+	// timeDigits has the declared precision of each TIME within the column's type, in order, or -1
+	// for a TIME without a precision. A ROW can have several. nextTime removes the first entry.
 	timeDigits []int
 }
 

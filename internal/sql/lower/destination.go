@@ -11,8 +11,8 @@ import (
 )
 
 // A sink for a jdbc or a filesystem table first writes a Kafka topic. The job reads that topic back
-// and writes its records to the database or the files, the destination. This file sets the keys of
-// such a sink.
+// and writes its records to the database or the files, the destination. This file writes the
+// options (YAML keys) of such a sink.
 
 // columnTypes has the name that a pipeline file uses for each scalar SQL type, apart from decimals.
 var columnTypes = map[types.Kind]string{
@@ -104,15 +104,17 @@ func fileColumns(files section, t *tabledef.Table) {
 	}
 }
 
-// declareColumns passes on the types of a table, because the topic has its times as strings.
+// declareColumns lists the types of the columns of t in the section of the database. The records in
+// the sink's topic do not show those types: a time, for example, is a string there.
 func declareColumns(destination section, t *tabledef.Table) {
 	for _, c := range t.Fields {
 		declared := columnTypes[c.Type.Kind]
 		if c.Type.Kind == types.Decimal {
 			declared = fmt.Sprintf("decimal(%d,%d)", c.Type.Precision, c.Type.Scale)
 		}
-		// State the digits of a second unless they are the default, 3. State at most 6, because the
-		// option create would make a text column for more.
+		// Add the number of fractional digits of a second unless it is the default, 3. A type keeps
+		// more than 3 only if it is Fine. Write at most 6, because the sink's option create, with
+		// which Weir creates the table, would make a text column for more.
 		if c.Type.HasClock() && (c.Type.Fine || c.Type.Precision < 3) {
 			declared = fmt.Sprintf("%s(%d)", declared, min(c.Type.Precision, 6))
 		}

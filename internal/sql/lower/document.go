@@ -28,7 +28,8 @@ type Document struct {
 	report    *syntax.Report
 	// expressions has the values that setExpr has written, by path.
 	expressions map[string]*expr.Expr
-	// unnamed has the topics that wait for NameTopics.
+	// unnamed has the default topic names that still lack the job's name, because the script does
+	// not give it. NameTopics completes them.
 	unnamed []*yaml.Node
 }
 
@@ -119,10 +120,12 @@ func (s section) put(name string, value *yaml.Node) section {
 
 func (s section) sub(name string) section { return s.put(name, &yaml.Node{Kind: yaml.MappingNode}) }
 
-// set sets a key to exactly the given text, even if a name in it looks like a variable.
+// set sets a key to exactly the given text, by escaping anything in it that looks like an
+// environment variable, such as ${HOME}.
 func (s section) set(name, value string) { s.setOption(name, envref.Escape(value)) }
 
-// setOption sets a key to a text that comes from an option, and so may refer to variables.
+// setOption sets a key to a text that comes from an option, and so may refer to environment
+// variables.
 func (s section) setOption(name, value string) { s.put(name, scalar(value)) }
 
 // setDefault sets a key that no option has set, and reports whether it did.

@@ -16,8 +16,9 @@ import (
 // section.
 
 // fill writes the section with which a source gets all rows of a filesystem or a jdbc table. It
-// lists the columns only for a database and for CSV files. The columns of partition_by are left
-// out, because the names of the directories hold their values.
+// lists the columns for a database and for CSV files, but not for JSON files, whose lines name
+// their own fields. The columns of partition_by are left out of that list, because the names of the
+// directories hold their values.
 func (l *lowering) fill(s section, t *tabledef.Table) {
 	l.checkFill(t)
 	l.requireKnownDatabase(t)
@@ -44,7 +45,8 @@ func (l *lowering) fill(s section, t *tabledef.Table) {
 		case slices.Contains(levels, c.Name.Text):
 		case c.Type.Kind == types.String:
 			columns.set(c.Name.Text, "string")
-		// With date, a column of MySQL's type YEAR is read as the first day of that year.
+		// If its entry is "date", a column of MySQL's type YEAR is read as the first day of that
+		// year.
 		case c.Type.IsTime() && t.Destination.Database == connector.MySQL:
 			columns.set(c.Name.Text, "date")
 		default:
@@ -70,7 +72,7 @@ func (l *lowering) checkFill(t *tabledef.Table) {
 	case t.Destination.Parquet:
 		l.report.Unsupported(t.Pos, "reading Parquet", "convert the files to JSON or CSV; "+
 			"in weir sql, you can then give --input "+t.Name+"=FILE")
-	case l.Local != nil:
+	case l.Local != nil: // the remaining checks apply only to a job
 	case t.Destination.Monitored:
 		l.report.Unsupported(t.Pos, "watching a directory for new files",
 			"remove 'source.monitor-interval' to read the files once, or write each file to a topic with weir produce")
@@ -80,7 +82,8 @@ func (l *lowering) checkFill(t *tabledef.Table) {
 	}
 }
 
-// singleRow writes the input of VALUES, or of a query without FROM.
+// singleRow writes the source for VALUES, or for a query without FROM. A job needs a stable name
+// for the source; see constantsName. In a local run, each source reads the topic of its own name.
 func (l *lowering) singleRow(r *relation.Relation) stream {
 	var s section
 	if l.Local == nil {
@@ -97,9 +100,10 @@ func (l *lowering) singleRow(r *relation.Relation) stream {
 	return stream{names: []string{s.key.Value}}
 }
 
-// constantsName names the source of a single row after the constants that are computed from it. The
-// offset of that source tells whether they are written, so the name must not depend on the position
-// of the statement.
+// constantsName names the source of a single row after the constants that are computed from it. A
+// checkpoint has the source's offset under that name, and the offset tells whether the job has
+// already written the constants. If the name depended on the position of the statement, an edit
+// that moves the statement could make the job write them twice or never.
 func (l *lowering) constantsName(single *relation.Relation) string {
 	var all []*relation.Relation
 	for _, out := range l.Outputs {

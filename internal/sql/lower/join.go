@@ -22,6 +22,8 @@ func joinRole(r *relation.Relation) string { return "join-" + itemName(r.Join.Al
 
 // join writes a map for each side, the verb join, and a filter for the further conditions.
 func (l *lowering) join(r *relation.Relation) stream {
+	// r may end a chain of joins that can run in another order. With DimensionsFirst, the whole
+	// chain is written in that order instead; see dimensions.go.
 	if chain := l.chainTo(r); chain != nil {
 		l.HasMovableJoins = true
 		if l.DimensionsFirst {
@@ -32,13 +34,15 @@ func (l *lowering) join(r *relation.Relation) stream {
 	j, role := r.Join, joinRole(r)
 	s, fields := l.side(r, role+"-left", j.Left)
 	right, _ := l.side(r, role+"-right", j.Right)
-	// A scalar subquery must have at most one row, and one over changing rows may have two for a
-	// moment.
+	// A second row in a scalar subquery is an error. If its rows change, it can have two for a
+	// moment although the query is correct. So a job refuses such a subquery; a local run accepts
+	// it.
 	if j.CountsChangingRows && l.Local == nil {
 		l.report.Errorf(r.Pos, "the rows of this subquery change, so a new row may arrive before the old one leaves, "+
 			"which is an error; use an aggregate such as MAX, add ORDER BY with LIMIT 1, or select the row by its key")
 	}
 
+	// about says what limits the state, for the comment above the operator in the pipeline file.
 	about := "state ends with the time bounds"
 	if j.Kind == relation.Regular {
 		about = l.regularBound(r)
@@ -48,6 +52,9 @@ func (l *lowering) join(r *relation.Relation) stream {
 			l.rekey(&right, r, role)
 		}
 	}
+	// A lookup moves records to the join key, which can reorder those of one Kafka key. toOrder has
+	// the lookups where a result depends on that order. With InKeyOrder, they are written in a form
+	// that keeps it; see key_order.go.
 	needsOrder := slices.Contains(l.toOrder, r)
 	if needsOrder && l.Options.InKeyOrder {
 		j = l.inKeyOrder(r, fields)
@@ -64,7 +71,8 @@ func (l *lowering) join(r *relation.Relation) stream {
 	verb.set("type", j.Type)
 	l.joinKind(o, r, j)
 	l.pairs(verb, r, j)
-	// The join computes a correlated subquery; see expiry.setRest.
+	// If the join feeds a correlated subquery, a left row may become final while the subquery's
+	// group or rank still has its key. left_rest keeps the row for that long; see expiry.setRest.
 	if rest := l.expiry.rest[r]; rest != "" {
 		o.set("left_rest", rest)
 	}
@@ -105,7 +113,7 @@ func (l *lowering) joinKind(o section, r *relation.Relation, j *relation.Join) {
 }
 
 // pairs sets the keys of the verb that tell which rows are compared, and what a match gives. j is
-// r.Join or its form in key order.
+// r.Join, or the copy that inKeyOrder has made of it.
 func (l *lowering) pairs(verb section, r *relation.Relation, j *relation.Join) {
 	if j.Broadcast {
 		verb.set("broadcast", "true")
@@ -120,6 +128,7 @@ func (l *lowering) pairs(verb section, r *relation.Relation, j *relation.Join) {
 	for _, c := range j.Left.Carried() {
 		verb.sub("select").set(c.Field, "left."+c.Field)
 	}
+	// A semi or an anti join emits no columns of the right side.
 	if j.Filters() {
 		return
 	}
@@ -148,7 +157,9 @@ func (l *lowering) rekey(s *stream, r *relation.Relation, role string) {
 	o := l.stateful(s, r, role+"-key", describe(side.Input.Facts)+"; state is bounded by the rows of the input")
 	o.setExpr("key", side.Key)
 	top(o, 1, nil)
-	if l.expiry.final[side.Input] != "" { // a key that returns replaces its final row
+	// If the input has a TTL, a key can come back after its row has become final. With latest, the
+	// new row replaces the final one.
+	if l.expiry.final[side.Input] != "" {
 		o.sub("top").set("latest", "true")
 	}
 	o.sub("top").set("output", "rows")

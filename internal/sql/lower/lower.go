@@ -10,8 +10,9 @@
 // the current row of a table to each record. A rank is a top-N or a deduplication. A final row can
 // no longer change, and so leaves the state. A local run is one of weir sql, in a single process.
 //
-// State belongs to the names, keys and fields that this package writes. They must stay the same for
-// a script from one release to the next; the files in testdata pin them.
+// A restore finds stored state by the operator names, keys and fields that this package writes.
+// They must stay the same for a script from one release to the next; the files in testdata pin
+// them.
 //
 // More terms that several files use. Each side of a join carries only the columns that the query
 // uses. A guard is a condition that a row must meet for an error of an expression to count; see
@@ -40,8 +41,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/tabledef"
 )
 
-// rules is the version of the lowering, which checkpoints record. A change that costs a job its state
-// needs the next version, and must leave this one to the jobs that have recorded it.
+// rules is the version of the lowering, which checkpoints record. A change of this package that
+// would make a job lose its state needs a new version. Jobs that have recorded the old version must
+// still be lowered in the old way.
 const rules = "1"
 
 // Options select what Lower writes.
@@ -56,7 +58,8 @@ type Options struct {
 	// InKeyOrder writes the lookups of Pipeline.LookupsToOrder in the form that keeps the records
 	// of each Kafka key in order; see key_order.go.
 	InKeyOrder bool
-	// DimensionsFirst moves a join to the dimension that has its key; see dimensions.go.
+	// DimensionsFirst writes orders JOIN products JOIN makers as orders JOIN (products JOIN
+	// makers), if the key of the maker comes from the product; see dimensions.go.
 	DimensionsFirst bool
 }
 
@@ -84,8 +87,9 @@ type Pipeline struct {
 	// InKeyOrder is the same job with Options.InKeyOrder, or nil. If its Preferred is true, even a
 	// running job switches to it.
 	InKeyOrder *Pipeline
-	// Declined is true in an InKeyOrder form of a script that accepts the order of arrival. An
-	// instance runs that form only if its coordinator does; see lowerJob.
+	// Declined is true in an InKeyOrder form of a script that accepts the order of arrival. The
+	// form then exists only for a rolling restart: an instance runs it only while its coordinator
+	// still does; see lowerJob.
 	Declined bool
 	// Upserts names the sinks whose tables have a PRIMARY KEY.
 	Upserts []string
@@ -95,7 +99,8 @@ type Pipeline struct {
 	Tables map[string]*scriptnames.Table
 	// DeclaredViews names the views of the script.
 	DeclaredViews []string
-	// Probes has, with Options.Local, an entry for each aggregate without GROUP BY. Inputs come first.
+	// Probes has, with Options.Local, an entry for each aggregate without GROUP BY. An aggregate
+	// comes before those that read its results.
 	Probes []Probe
 	// Reordered has the forms of the job in which some joins run in another order than the
 	// script's; see reordered.go. A form precedes those that reorder the same joins and more. The
@@ -124,7 +129,8 @@ type Pipeline struct {
 // Source is a source of a Pipeline.
 type Source struct {
 	Name string
-	// Table is nil for a source that must get one empty JSON object.
+	// Table is nil for the source of a SELECT without FROM. That source must deliver one empty JSON
+	// object, from which the next operators compute the row.
 	Table *tabledef.Table
 	// Loaded is true for a table without event time, which must be read before the lookups in it.
 	Loaded bool
@@ -205,6 +211,8 @@ func Lower(o Options, report *syntax.Report) *Pipeline {
 	}
 	l.root.sub("optimizer").set("sql_rules", rules)
 	l.sources, l.operators, l.sinks = l.root.sub("sources"), l.root.sub("operators"), l.root.sub("sinks")
+	// A table with the connector pipeline (isOfPipeline) gets no sink. It stands for a stream of
+	// the pipeline file, and the second loop writes it.
 	for _, out := range o.Outputs {
 		if !isOfPipeline(out.Target) {
 			l.output(out)

@@ -46,7 +46,8 @@ func (p *Pipeline) itemWithoutLines(name string) scriptnames.Item {
 		item.Key = keyColumns(key, r)
 		item.OneKey = key.Calls("ROW") && len(key.Args) == 0
 	}
-	// With one row for each partition, the key of a row is the partition, or the key of the sink.
+	// A ranking that keeps one row for each partition has its PARTITION BY as the key of a row. One
+	// of the kind Rekey has the key of its sink there.
 	if k := r.Rank; k != nil && k.Several() {
 		item.RowKey = nil // a slot is no column
 	} else if k != nil && (k.Key.Calls("ROW") || k.Kind == relation.Rekey) && item.RowKey != nil {
@@ -102,7 +103,9 @@ func rowKey(r *relation.Relation) (columns []scriptnames.KeyColumn) {
 
 // keyColumns returns the parts of the key expression of an operator of r.
 func keyColumns(key *expr.Expr, r *relation.Relation) (columns []scriptnames.KeyColumn) {
-	if key.Calls("IF") && r.Join != nil { // the other branch has the key for a null
+	// A join's key can be IF(condition, key for a null part, normal key). Only the last has the
+	// columns.
+	if key.Calls("IF") && r.Join != nil {
 		key = key.Args[2]
 	}
 
@@ -138,9 +141,10 @@ func selectedAs(r *relation.Relation, part int) string {
 	return ""
 }
 
-// rankedAs is for a ranking whose PARTITION BY has an expression without a name, for which the
-// checker has made a column with $ in its name. If part reads such a column, rankedAs returns the
-// first column of the script in that expression, and otherwise "".
+// rankedAs returns a name for a part of the key of a ranking, or "". If PARTITION BY has an
+// expression such as LOWER(shop), the checker makes a column for it, with $ in its name. That name
+// would mean nothing to the user, so if part reads such a column, rankedAs returns the first column
+// that the expression reads, here shop.
 func rankedAs(r *relation.Relation, part *expr.Expr) string {
 	if r.Rank == nil {
 		return ""

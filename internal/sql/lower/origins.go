@@ -14,7 +14,8 @@ import (
 // An error in a record should name the column and the line of the script that computes the failing
 // field. This file finds both for each field of an operator.
 
-// fieldOrigin is a field of a record with its column. at is 0 if the script has no text for it.
+// fieldOrigin links a field of a record to the SQL column that it belongs to. at is the position of
+// the field's definition in the script, or 0 if the script has no text for it.
 type fieldOrigin struct {
 	field, column string
 	at            syntax.Pos
@@ -44,7 +45,7 @@ func (p *Pipeline) origins(item string, linesBefore int) map[string]scriptnames.
 			// The number of lines that start at or before f.at is its line number, counted from 1.
 			line, _ = slices.BinarySearch(p.lineStarts, f.at+1)
 		}
-		if strings.Contains(f.column, "$") { // the compiler has named it
+		if strings.Contains(f.column, "$") { // a generated name, which the script does not have
 			f.column = ""
 		}
 		origins[f.field] = scriptnames.Origin{Column: f.column, Line: linesBefore + line}
@@ -52,6 +53,7 @@ func (p *Pipeline) origins(item string, linesBefore int) map[string]scriptnames.
 	return origins
 }
 
+// columnOrigins returns the origins of the columns that are computed into a field of the record.
 func columnOrigins(columns []relation.Column) (list []fieldOrigin) {
 	for _, c := range columns {
 		if c.Value != nil && c.Field != "" {
@@ -61,7 +63,8 @@ func columnOrigins(columns []relation.Column) (list []fieldOrigin) {
 	return list
 }
 
-// innerOrigins returns the fields that the operators of r compute on the way to its columns.
+// innerOrigins returns the origins of the intermediate fields from which the columns of r are
+// computed, such as the results of aggregates.
 func (p *Pipeline) innerOrigins(r *relation.Relation) (list []fieldOrigin) {
 	switch {
 	case r.Table != nil:

@@ -46,6 +46,7 @@ func (l *lowering) over(r *relation.Relation) (s stream) {
 		o.key.HeadComment += "; results wait for the watermark"
 		l.inEventTime(r)
 	} else if l.timed[r] {
+		// The query wants the order of arrival, but the verb would sort an input with event time.
 		o.set("order", "arrival")
 	}
 	return s
@@ -120,7 +121,7 @@ func (l *lowering) overBound(r *relation.Relation) (about, ttl string) {
 		return "state ends with its RANGE", ""
 	case connector.Expires(v.TTL):
 		return "state expires after " + v.TTL, v.TTL
-	// A TTL of connector.Forever accepts that growth, and so gets no warning.
+	// Warn only if no TTL is set. A user who has set connector.Forever has accepted the growth.
 	case v.TTL == "" && kept != "" && l.Local == nil:
 		l.report.Warnf(r.Pos, "OVER keeps every %s forever; %s", kept, setATTL)
 	}

@@ -5,10 +5,11 @@ import (
 	"github.com/weirstream/weir/internal/sql/relation"
 )
 
-// ignoreParseErrors sets the keys of a source for the option ignore-parse-errors. The source drops
-// a record that it cannot decode. Except in the formats raw and Avro, a single field that does not
-// fit its type becomes null instead, which null_unless asks for. The columns of a PRIMARY KEY are
-// left out of that, because a null there would merge different rows.
+// ignoreParseErrors translates a table's option ignore-parse-errors into options of its source s.
+// The source drops a record that it cannot decode. If only a field does not fit its type, and the
+// source's option null_unless lists that field, the field becomes null and the record stays.
+// null_unless works only for JSON and CSV, so it is not set for the formats raw and Avro. The
+// columns of a PRIMARY KEY are not listed, because a null there would merge different rows.
 func ignoreParseErrors(s section, r *relation.Relation) {
 	t := r.Table
 	if !t.IgnoresParseErrors {

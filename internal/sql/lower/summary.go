@@ -22,7 +22,7 @@ const (
 type summarizer struct{ *lowering }
 
 // summaries returns, by operator, what each clause with state stores, for how long, and when it
-// writes. All relations must have been written.
+// writes. Call it after all relations have been lowered, which fills l.stateOf.
 func summaries(l *lowering) map[string]scriptnames.Summary {
 	all := map[string]scriptnames.Summary{}
 	for r, operator := range l.stateOf {
@@ -99,9 +99,9 @@ func (s summarizer) ofGroup(about *scriptnames.Summary, r *relation.Relation) {
 	}
 }
 
-// ofRank fills in the summary of a top-N or a deduplication. Over changing rows it stores them all,
-// because any row may move up when another is deleted. For the first row of a stream it stores only
-// a mark that the key has been seen.
+// ofRank fills in the summary of a top-N or a deduplication. If the input is a table, the operator
+// stores all its rows, because any row may move up when another is deleted. To keep the first row
+// of each key of a stream, it stores only a mark that the key has been seen.
 func (s summarizer) ofRank(about *scriptnames.Summary, r *relation.Relation) {
 	k := r.Rank
 	rows := "one row"
@@ -124,6 +124,7 @@ func (s summarizer) ofRank(about *scriptnames.Summary, r *relation.Relation) {
 }
 
 // keptSide names the side whose rows an outer join keeps without a match. It is "" for other joins.
+// A RIGHT JOIN needs no case, because its sides have been swapped to make it a LEFT JOIN.
 func keptSide(j *relation.Join) string {
 	switch j.Type {
 	case syntax.Left:

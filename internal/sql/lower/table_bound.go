@@ -9,10 +9,11 @@ import (
 // endWith checks the options 'scan.bounded.*' of the source s, which was just added, and makes them
 // the end of the job. All sources of a job end together, so they must agree.
 func (l *lowering) endWith(s Source) {
-	// first is the earliest source that can have such options. Single rows and filled tables
-	// cannot.
+	// first is the earliest source that can have such options. A filled table cannot, and neither
+	// can the source of a SELECT without FROM, which has no Table.
 	first := slices.IndexFunc(l.Sources, func(s Source) bool { return s.Table != nil && !s.Table.IsFilled() })
 	switch t := s.Table; {
+	// A local run has no job to end, and a filled table has no such options.
 	case l.Local != nil, t.IsFilled():
 	// An input file ends by itself.
 	case l.Script.Session.Batch && t.Until == "" && t.File == "":

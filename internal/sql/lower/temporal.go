@@ -9,9 +9,9 @@ import (
 )
 
 // This file handles two uses of time for rows that change. One is the time at which such a row
-// reads the table of FOR SYSTEM_TIME AS OF. The other is the wall clock in a SELECT list. It would
-// have another value when the row is taken back, so it is computed once and stored, by the verb
-// map_once.
+// reads the table of FOR SYSTEM_TIME AS OF. The other is the wall clock in a SELECT list. An update
+// or a deletion must retract the row with the values that were emitted, but by then the clock has
+// moved on. So the verb map_once computes the row once and stores it.
 
 // lookupTime sets the time at which the left side of a temporal join reads its table.
 func (l *lowering) lookupTime(o section, r *relation.Relation) {
@@ -43,8 +43,9 @@ func (l *lowering) stamped(r *relation.Relation) stream {
 }
 
 // stampsGroups reports whether the query r has PROCTIME() beside its aggregates, and those are a
-// table. It reports false if the group stores no copy of its results, or if a local run has
-// replaced it by constants.
+// table. project then stores the selected rows. It reports false if the group has a TTL and, to
+// save state, stores no copy of its results (omitsTable), or if a local run has replaced the group
+// by constants.
 func (l *lowering) stampsGroups(r *relation.Relation) bool {
 	g := r.Query.Group
 	if g == nil || !r.Updating || l.expiry.omitsTable(r) || l.Local != nil && l.Local.Empty[g] {
@@ -53,8 +54,9 @@ func (l *lowering) stampsGroups(r *relation.Relation) bool {
 	return slices.ContainsFunc(r.Columns, relation.Column.ReadsProcTime)
 }
 
-// storesClock reports whether the query r selects the wall clock for rows that may be taken back.
-// It reports false if a step upstream has a TTL and stores no copy of its results.
+// storesClock reports whether the query r selects the wall clock for rows that may be updated or
+// deleted, so that project must store them. It reports false if a step upstream has a TTL and, to
+// save state, stores no copy of its results (omitsTable).
 func (l *lowering) storesClock(r *relation.Relation) bool {
 	if !r.Updating || !slices.ContainsFunc(l.demand.columns(r), relation.Column.ReadsClock) {
 		return false

@@ -9,9 +9,11 @@ import (
 
 // A GROUP BY window_end over the results of a window could free each key once that window has
 // closed. Its rows then become final with the window, and so can those of any step with a window
-// bound in its key. Such a step drops late records, and release 0.3.0 cannot read its state. So a
-// script must ask for that, unless a join would otherwise keep every row, no record can be late,
-// and no sink mixes windows under one key.
+// bound in its key. But such a step drops late records, and release 0.3.0 cannot read its state. So
+// steps normally become final only if the script sets weir.final_windows. They do so without the
+// setting if all of this holds: a regular join would otherwise keep every row forever, no record
+// can be late, and no sink stores the rows of several windows under one key. In the code, a step
+// that becomes final with a window is said to close.
 
 // endsWithWindow describes the state of a window, and that of a step that becomes final with one.
 const endsWithWindow = "state ends with its window"
@@ -30,7 +32,8 @@ func (e *expiry) findFinalWindows(all []*relation.Relation, asked bool) {
 
 	e.ifAsked = finalWindowsExcept(all, e.hasTTL, needsFinalRows)
 
-	// A join that keeps its rows anyway must leave its inputs alone. They could not get a TTL later.
+	// A step that becomes final cannot be given a TTL by a later edit. So the inputs of a join must
+	// not become final for its sake if the join itself would still keep its rows.
 	joins := slices.DeleteFunc(slices.Clone(all), func(r *relation.Relation) bool { return !e.lacksTTL(r) })
 	for before := -1; len(joins) != before; {
 		before = len(joins)
@@ -76,19 +79,23 @@ func finalWindowsExcept(
 	}
 }
 
-// rowNeed reports whether final rows of its inputs would change the results of r.
+// rowNeed reports whether r needs its inputs to keep their rows, because the results of r would
+// change if those rows became final and left the state.
 type rowNeed func(r *relation.Relation, found *analysis.FinalWindows) bool
 
 // joinsByKey reports whether r is a join other than a regular one, and does not become final
-// itself. Its inputs must keep their rows: it would no longer find a final right row, or revise the
-// result of a final left row.
+// itself. The inputs of such a join must keep their rows. A final row leaves the state, so the join
+// would no longer find a final right row, and could no longer update the result of a final left
+// row.
 func joinsByKey(r *relation.Relation, found *analysis.FinalWindows) bool {
 	return r.Join != nil && r.Join.Kind != relation.Regular && !found.Closes(r)
 }
 
 // needsFinalRows reports whether the inputs of r must keep their rows. That holds for the joins of
-// joinsByKey, and for a step that gives the rows of several windows one key in a sink. There, a row
-// that exists only for a moment would delete the final row of an earlier window.
+// joinsByKey, and for a step that gives the rows of several windows one key in a sink. If a row of
+// a later window is inserted under that key and then deleted, the step should fall back to the row
+// of the earlier window. If that row is final and has left the state, the step deletes the key in
+// the sink instead.
 func needsFinalRows(r *relation.Relation, found *analysis.FinalWindows) bool {
 	return joinsByKey(r, found) || mixesWindows(r, found)
 }
@@ -98,7 +105,8 @@ func mixesWindows(r *relation.Relation, found *analysis.FinalWindows) bool {
 	return r.Rank != nil && r.Rank.LatestWins && !found.HoldsBound(r.Rank.Key, r.Rank.Input)
 }
 
-// warnOfMixedWindows warns if weir.final_windows sends final rows to such a key.
+// warnOfMixedWindows warns if weir.final_windows lets final rows reach a step r for which
+// mixesWindows is true; see needsFinalRows for the harm.
 func (l *lowering) warnOfMixedWindows(r *relation.Relation) {
 	found := l.expiry.windows
 	if !mixesWindows(r, found) || closingSteps(slices.Clone(r.Inputs()), found) == nil {

@@ -37,23 +37,24 @@ type Join struct {
 	Alias string
 	// Between is the range of the right event time minus the left one within which two rows match.
 	Between eventtime.Span
-	// WindowEnd is set for an interval join whose rows wait for their whole window. For a row of either side,
-	// it gives the time at which that window closes.
+	// WindowEnd is set for an interval join whose only time bound is that both rows are in the same
+	// window. For a row of either side, it gives the time at which that window closes.
 	WindowEnd *expr.Expr
 	// On and Filter are the conditions besides the keys and the time bounds. The verb join checks
 	// On to decide whether two rows match. A filter after the join applies Filter to the results.
 	// Each may be nil.
 	On, Filter *expr.Expr
-	// RowTime is set for AsOf with a left side that changes. Each row reads the table at that time.
-	// History is the TTL of the table's replaced versions, as in Group.
+	// RowTime is set for an AsOf join whose left side is a table. It gives, for each left row, the
+	// time at which to read the right table. History is how long the replaced versions of the right
+	// rows are kept for that. It is a duration, connector.Forever, or empty.
 	RowTime *expr.Expr
 	History string
 	// Broadcast is true if every subtask has the whole right side. The keys are not used then.
 	Broadcast bool
 	// OnArrival is true for a regular join that does not wait for the watermark.
 	OnArrival bool
-	// Movable is true for one of several inner joins in a FROM that can also run in a second order.
-	// The key of its results depends on that order.
+	// Movable is true for the inner joins of a FROM whose tables can also be joined in another order
+	// than the written one. The key of the join's results depends on the order.
 	Movable bool
 	// LeftIsParameters is true if the join computes a correlated subquery, such as one with y.price
 	// > x.price. Its left side then has the distinct values of x.price, the parameters.
@@ -68,8 +69,8 @@ type Join struct {
 	// Equal has the parts of the keys of a regular join.
 	Equal []Comparison
 	// ReadIf is for a join that adds the value of a subquery. It has conditions on the left side
-	// without which the query does not read that value. An error of the join in other rows is
-	// ignored; see analysis.Guards.
+	// without which the query does not read that value. If the join fails for a row that does not meet
+	// them, the error is ignored; see analysis.Guards.
 	ReadIf []*expr.Expr
 	// Infers is true if the time bounds may also rely on timings with eventtime.Timing.Inferred.
 	Infers bool

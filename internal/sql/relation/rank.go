@@ -29,7 +29,8 @@ const (
 // Rank is a top-N or a deduplication.
 type Rank struct {
 	Kind RankKind
-	// Input has a Query. Fields are its columns that the state needs, sorted by field.
+	// Input is the SELECT that computes the rows to rank, so Input.Query is set. Fields are those of
+	// its columns that the state needs, sorted by field.
 	Input  *Relation
 	Fields []Column
 	// Key is a ROW of the values of PARTITION BY. By is the order, and Limit the N of the top-N.
@@ -39,15 +40,17 @@ type Rank struct {
 	Aggregates []Aggregate
 	// Window is set if the partition has a bound of a window.
 	Window *eventtime.Window
-	// Until computes the time at which a partition is final. It is set, beside Window, if the
-	// records of one partition need not fall into a single Window; see eventtime.Timing.Deadline.
+	// Until computes the time at which a partition is final. It is set in addition to Window if
+	// the records of one partition need not fall into a single Window; see eventtime.Timing.Deadline.
 	Until *expr.Expr
-	// Retime is set for a first row by another time than the event time.
+	// Retime is set if the rank keeps the first row by a time other than the event time. It makes
+	// that time the event time before the rank.
 	Retime *eventtime.Retime
 	// Ties is "rank" or "dense_rank" for those functions, and empty for ROW_NUMBER. With Ties, the
 	// field expr.PlaceField has the function's result.
 	Ties string
-	// Deduplicates is true for one row by time, and OnArrival if that time is PROCTIME().
+	// Deduplicates is true if the rank keeps only the first or the last row of a partition in the
+	// order of time. OnArrival is true if that time is PROCTIME().
 	Deduplicates, OnArrival bool
 	// LatestWins is true if Key is that of a sink, which gets the latest of the rows that share it.
 	LatestWins bool
@@ -81,9 +84,11 @@ type Numbering struct {
 	Candidates *Relation
 	// From has the names that the SELECT list can read. It may be nil.
 	From bind.OuterNames
-	// Unlimited has all rows with their numbers, once a reader has needed them.
+	// Unlimited caches the relation of all rows with their numbers. It is nil until a query reads the
+	// rows without a limit on the number.
 	Unlimited *Relation
-	// ByJoin is set for RANK and DENSE_RANK. It returns all rows with their ranks, or nil after an error.
+	// ByJoin is set for RANK and DENSE_RANK. It plans the ranks of all rows as a join, and returns that
+	// relation, or nil after an error.
 	ByJoin func() *Relation
 	// PartitionColumns and SortColumns have the values of PARTITION BY and ORDER BY, as indexes of
 	// Candidates.Columns.

@@ -9,9 +9,10 @@ import (
 
 // Recognize is MATCH_RECOGNIZE, in the terms of the verb match.
 type Recognize struct {
-	// Input has a Query with the columns that the clause reads.
+	// Input is a SELECT of the columns that the clause reads, so Input.Query is set.
 	Input *Relation
-	// Retime is nil if the rows are in the order of their event time.
+	// Retime is set if ORDER BY names a time other than the event time. It makes that time the event
+	// time before the rows are matched.
 	Retime *eventtime.Retime
 	// OnArrival is true for ORDER BY PROCTIME().
 	OnArrival bool
@@ -37,7 +38,8 @@ type Recognize struct {
 	Timeouts bool
 }
 
-// MatchValue is a call of the verb match over the rows of a variable, or over all rows of the match.
+// MatchValue is a function call, such as LAST(A.x), that the verb match computes. It ranges over the
+// rows of one pattern variable, or over all rows of the match.
 type MatchValue struct {
 	Function, Variable string
 	Pos                syntax.Pos

@@ -16,12 +16,14 @@ var (
 		`(?i:ADD|BEGIN|CREATE|DESC|DESCRIBE|DROP|EXECUTE|EXPLAIN|INSERT|RESET|SELECT|SET|SHOW|USE|WITH)\b)`)
 )
 
-// bareSetting returns the key or the value of SET key=value with which rest begins, or "". Both
-// become strings, so no message shows the value.
+// bareSetting returns the key or the value of a bare setting if rest, the unread text, begins with
+// one, and otherwise "". Both become string tokens. Error messages never quote those, so a password
+// in the value is not shown.
 func (l *lexer) bareSetting(rest string) string {
 	switch n := len(l.tokens); {
 	case l.begins("SET", n-1), l.begins("RESET", n-1):
 		return bareKey.FindString(rest)
+	// A value comes next only if the last three tokens are SET, the key and =.
 	case !l.begins("SET", n-3) || l.tokens[n-1].key != "=":
 		return ""
 	}

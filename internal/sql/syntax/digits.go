@@ -9,8 +9,8 @@ import "github.com/weirstream/weir/internal/sql/types"
 type Digits struct {
 	// Keep is true if such a timestamp keeps its digits.
 	Keep bool
-	// Matter becomes true once a type has depended on Keep. The script then has different types under
-	// the two rules.
+	// Matter becomes true once the script has a timestamp whose type depends on Keep. Package lower
+	// then also compiles a form in milliseconds, for jobs that began on one of those releases.
 	Matter bool
 }
 

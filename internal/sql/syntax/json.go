@@ -30,7 +30,8 @@ func (p *parser) pathCall(name token) *Expr {
 	if name.key == "JSON_VALUE" && p.accept("RETURNING") {
 		result = p.cast(token{pos: at, key: "TRY_CAST"}, e)
 	}
-	// The clauses can follow only two arguments, the text and the path.
+	// The call stays as it is if no clause follows, or if its arguments are not just the text and
+	// the path, in which case no clause is allowed.
 	if p.is(")") || len(e.Args) != 2 {
 		return result
 	}
@@ -51,7 +52,7 @@ func (p *parser) pathCall(name token) *Expr {
 		}
 	}
 
-	// The conversion of RETURNING already points to e.
+	// e is overwritten in place, because result may be the conversion of RETURNING, which points to e.
 	*e = *p.call(at, "JSON_PATH", e.Args[0], e.Args[1], constant(at, types.String, wanted),
 		fallbacks["EMPTY"], fallbacks["ERROR"], constant(at, types.String, strings.Join(failures, " ")))
 	// With ERROR ON ERROR, a value that RETURNING cannot convert must fail too, and not become null.
@@ -77,8 +78,8 @@ func (p *parser) returnsArray() bool {
 
 // wrapper reads the clause WRAPPER of JSON_QUERY, and returns the wanted form of the result, which
 // is the third argument of JSON_PATH. The form is ARRAY for WITH CONDITIONAL WRAPPER and WRAPPED
-// for an unconditional one. Otherwise it stays wanted: VALUE, EXISTS or QUERY after the name of the
-// function, or ELEMENTS for JSON_QUERY with RETURNING ARRAY<STRING>.
+// for an unconditional one. Otherwise the parameter is returned unchanged. It is VALUE, EXISTS or
+// QUERY, from the name of the function, or ELEMENTS for JSON_QUERY with RETURNING ARRAY<STRING>.
 func (p *parser) wrapper(wanted string) string {
 	switch {
 	case wanted != "QUERY" && wanted != "ELEMENTS":

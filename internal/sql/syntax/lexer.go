@@ -21,7 +21,8 @@ const (
 type token struct {
 	kind tokenKind
 	pos  Pos
-	// text has no quotes. key is a symbol, or a word in upper case, and empty for other tokens.
+	// text is the token without its quotes. key is what the parser matches against: the symbol
+	// itself, or a word in upper case. It is empty for the other kinds of tokens.
 	text, key string
 }
 
@@ -93,7 +94,7 @@ func (l *lexer) step() *Error {
 		return l.quoted(stringToken)
 	case r == '"', r == '`':
 		return l.quoted(quotedToken)
-	case l.bareSetting(rest) != "":
+	case l.bareSetting(rest) != "": // the unquoted key or value of SET key=value
 		return l.emitBare(l.bareSetting(rest))
 	case startsWord(r):
 		word := rest[:len(rest)-len(strings.TrimLeftFunc(rest, continuesWord))]

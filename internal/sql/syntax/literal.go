@@ -26,7 +26,7 @@ func (p *parser) literal() *Expr {
 		return constant(t.pos, types.Null, t.key)
 	case p.accept("TRUE", "FALSE"):
 		return constant(t.pos, types.Boolean, t.key)
-	case p.atCountedInterval():
+	case p.atCountedInterval(): // the count is not a literal, as in INTERVAL n DAY
 		return p.countedInterval()
 	case p.atSignedInterval():
 		return p.interval(p.next().pos)
@@ -77,7 +77,7 @@ func (p *parser) number(at Pos, text string) *Expr {
 	return &Expr{Kind: Literal, Pos: at, Type: types.DecimalOf(precision, len(fraction)), Text: digits}
 }
 
-// time returns the string after DATE or TIMESTAMP as a cast.
+// time reads the string of DATE '...' or TIMESTAMP '...', and returns a cast of it to that type.
 func (p *parser) time(keyword token) *Expr {
 	text := constant(p.pos(), types.String, p.text())
 	if _, _, ok := timetext.Parse(text.Text); !ok {
@@ -92,7 +92,7 @@ func (p *parser) time(keyword token) *Expr {
 	return &Expr{Kind: Cast, Pos: keyword.pos, Text: "CAST", Type: to, Args: []*Expr{text}}
 }
 
-// timeOfDay returns the string after TIME as a cast.
+// timeOfDay reads the string of TIME '...', and returns a cast of it to TIME.
 func (p *parser) timeOfDay(at Pos) *Expr {
 	text := constant(p.pos(), types.String, p.text())
 	if _, ok := timetext.ParseTimeOfDay(text.Text); !ok {
@@ -104,7 +104,7 @@ func (p *parser) timeOfDay(at Pos) *Expr {
 	return &Expr{Kind: Cast, Pos: at, Text: "CAST", Type: to, Args: []*Expr{text}}
 }
 
-// bytes returns the string after X as a call.
+// bytes reads the string of a literal such as X'00FF', and returns a call of UNHEX with it.
 func (p *parser) bytes(at Pos) *Expr {
 	digits := constant(p.pos(), types.String, strings.ToUpper(p.text()))
 	if _, err := hex.DecodeString(digits.Text); err != nil {

@@ -7,9 +7,10 @@ import (
 // Frame is the window after OVER. It always includes the current row.
 type Frame struct {
 	Order
-	// Base names an entry of the WINDOW clause. The parser fills that entry in and clears the name.
+	// Base names an entry of the WINDOW clause. The parser copies that entry's partition, order and
+	// extent into this Frame, and then clears Base.
 	Base Name
-	// IgnoreNulls and RespectNulls tell what stands before OVER.
+	// IgnoreNulls and RespectNulls are true if IGNORE NULLS or RESPECT NULLS precedes OVER.
 	IgnoreNulls, RespectNulls bool
 	// Unit is ROWS or RANGE, or empty for the default frame.
 	Unit string
@@ -173,7 +174,7 @@ func (p *parser) completeFrames(s *Select, named []namedFrame) {
 	}
 }
 
-// FindWindowCalls sets WindowCalls after a change of the items.
+// FindWindowCalls sets s.WindowCalls again. Call it after changing the SELECT list, s.Items.
 func (s *Select) FindWindowCalls() { s.WindowCalls = windowCalls(s) }
 
 // windowCalls returns the calls with OVER in the SELECT list and the QUALIFY of s, each once.

@@ -37,10 +37,12 @@ type parser struct {
 	// depth is the current nesting, and limit the greatest that is allowed.
 	depth, limit int
 	err          *Error
-	namespace    namespace
+	// namespace tracks the catalogs and databases that the script creates and uses.
+	namespace namespace
 	// functions has the functions that the script has declared so far, by their names in upper case.
 	functions map[string]*Function
-	sites     callSites
+	// sites labels the calls of functions such as RAND(), so that two calls stay distinct.
+	sites callSites
 	// lengths and timeDigits collect ColumnDef.Lengths and ColumnDef.TimeDigits while a type is read.
 	lengths, timeDigits []int
 	digits              Digits
@@ -54,10 +56,12 @@ func newParser(text Source, limit int) *parser {
 	return &parser{tokens: tokens, limit: limit, err: err, namespace: newNamespace(), functions: map[string]*Function{}}
 }
 
-// Parse returns the statements of a script, or its first error. A statement set becomes its inserts.
+// Parse returns the statements of a script, or its first error. For a STATEMENT SET, the result has
+// the INSERT statements inside it.
 func Parse(text Source) ([]Statement, *Error) { return ParseWith(text, &Digits{Keep: true}) }
 
-// ParseWith parses a script with the given rule for the digits of timestamps, which it updates.
+// ParseWith is Parse with a choice: digits.Keep says whether a type such as TIMESTAMP(6) keeps its
+// digits beyond milliseconds. ParseWith sets digits.Matter if that choice has affected a type.
 func ParseWith(text Source, digits *Digits) ([]Statement, *Error) {
 	p := newParser(text, maxDepth)
 	p.digits = *digits

@@ -13,7 +13,7 @@ import (
 type Error struct {
 	Pos     Pos
 	Message string
-	// IsAdvice marks a warning that a correct script can have too.
+	// IsAdvice marks a warning that points to no mistake, so that a correct script can get it too.
 	IsAdvice bool
 }
 
@@ -49,8 +49,8 @@ func (s Source) Position(at Pos) (line, column int) {
 	return strings.Count(before, "\n") + 1, utf8.RuneCountInString(before[strings.LastIndexByte(before, '\n')+1:]) + 1
 }
 
-// Excerpt returns the line of at, and a line with a caret. It never shows options, whose values may
-// be secrets, and returns "" for a position among them.
+// Excerpt returns the line of at, and a line with a caret. It never shows options, such as those of
+// WITH (...) or SET, because their values may be secrets. It returns "" for a position among them.
 func (s Source) Excerpt(at Pos) string {
 	// reach is the most bytes that are shown on each side of the position.
 	const reach = 80
@@ -91,8 +91,8 @@ func (s Source) withoutOptions(at Pos) (from, to Pos) {
 }
 
 // startsOptions reports whether the rest of the statement may hold a secret from t on. next is the
-// key of the token after t. STATEMENT SET BEGIN and the WITH of a query have no options. A string
-// before = counts as the key of an option wherever it stands.
+// symbol or upper-case word after t. STATEMENT SET BEGIN and the WITH of a query have no options. A
+// string before = counts as the name of an option wherever it stands.
 func startsOptions(t token, next string) bool {
 	switch t.key {
 	case "SET":

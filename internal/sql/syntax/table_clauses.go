@@ -63,6 +63,8 @@ func (p *parser) oneOf(words ...string) string {
 }
 
 // distribution reads DISTRIBUTED [BY [HASH | RANGE] (columns)] [INTO n BUCKETS], if it comes next.
+// Weir ignores the clause with a warning, so only its presence is noted. The clause may stand before
+// or after PARTITIONED BY, but only once, so a second call reads nothing if the first has found it.
 func (p *parser) distribution(t *CreateTable) {
 	if t.Distributed || !p.accept("DISTRIBUTED") {
 		return

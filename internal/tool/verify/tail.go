@@ -40,8 +40,8 @@ type tailed struct {
 	partition int32
 	// next is the offset to fetch next.
 	next int64
-	// stable and end are the last stable offset and the high watermark of the last answer; end is
-	// negative where the last poll brought none.
+	// stable and end are the last stable offset and the high watermark in the last fetch response.
+	// end is -1 if the last poll got no valid response for this partition.
 	stable, end int64
 	// held is when stable became stuck below end, or zero.
 	held time.Time
@@ -126,7 +126,8 @@ const (
 
 // Poll fetches once from every broker that leads a partition, and returns the committed records. If
 // a broker fails or has lost a partition, Poll refreshes the metadata for the next call. It returns
-// an error only if ctx had ended before the call, so no record that was read is dropped.
+// an error only if ctx had ended before the call. After a fetch, the positions have advanced, so a
+// caller that dropped the records because of an error would never see them again.
 func (t *Tail) Poll(ctx context.Context) ([]Batch, error) {
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)

@@ -53,7 +53,8 @@ func decodeWitness(value []byte, topic string) (witness, error) {
 	return w, nil
 }
 
-// witnessed takes a ledger record. One without a value only marks its transaction.
+// witnessed checks a ledger record of the transaction txn, and adds it to v.witnesses. A record
+// without a value is not a witness, and is ignored.
 func (v *Verifier) witnessed(txn Txn, value []byte) {
 	if len(value) == 0 {
 		return
@@ -68,7 +69,7 @@ func (v *Verifier) witnessed(txn Txn, value []byte) {
 	}
 	w.txn = txn
 	if n := len(v.witnesses); n > 0 && v.witnesses[n-1].txn == txn {
-		return // written again by a recovery
+		return // a recovery has written the same witness a second time
 	}
 	v.witnesses = append(v.witnesses, w)
 }
@@ -95,15 +96,17 @@ func (v *Verifier) result(txn Txn, of place) {
 
 // judgeWitnesses compares what the ledger says with the results: checkpoints follow one another
 // without a gap, attempts never go back, and the results of a transaction are those of the input
-// between its positions and those of the one before. That is what makes offsets, state and output
-// belong to one checkpoint.
+// between the positions in the previous witness and those in its own. That is what makes offsets,
+// state and output belong to one checkpoint.
 func (v *Verifier) judgeWitnesses(d *Verdict) {
 	for i, w := range v.witnesses {
 		before := witness{checkpoint: w.checkpoint - 1, attempt: w.attempt}
 		if i > 0 {
 			before = v.witnesses[i-1]
 		}
-		// After a rollback, the checkpoint that follows the savepoint is the one after rewind.Until.
+		// A rollback has returned the job from checkpoint rewind.Until to rewind.Savepoint, and the
+		// checkpoints in between are left out here. Their numbers are not used again, so the next
+		// checkpoint after the savepoint is rewind.Until+1.
 		if before.checkpoint == v.rewind.Savepoint {
 			before.checkpoint = v.rewind.Until
 		}

@@ -52,8 +52,9 @@ type Group struct {
 }
 
 // Partitions returns the partition counts for NewGroup. all has the count of each topic. After a
-// topic has grown, the job may still write only its first partitions, and widths has their number.
-// A keyed destination derives the partition of a key from the count, so it gets that number.
+// topic has grown, the job may still write only to its first partitions, and widths has how many
+// those are. A keyed destination derives the partition of a key from the count, so it gets that
+// smaller count.
 func Partitions(g *topology.Graph, all, widths topology.Partitions) topology.Partitions {
 	counts := maps.Clone(all)
 	for _, sink := range g.ReadingBack() {
@@ -127,6 +128,7 @@ func (g *Group) SetRestored(n record.CheckpointID) {
 }
 
 // covering returns a checkpoint that includes every result that a reader can have fetched so far.
+// A call to a service carries it, and the service may wait for that checkpoint when it reads a view.
 //
 // The last known commit would not do, because a reader can fetch the records of a commit before
 // this instance learns of that commit. But the attempt commits a checkpoint only after each subtask
@@ -134,7 +136,9 @@ func (g *Group) SetRestored(n record.CheckpointID) {
 func (g *Group) covering() record.CheckpointID {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.mu.final != 0 { // that checkpoint waits for the calls, so no call may wait for it
+	// The final checkpoint waits for the calls in flight (see Snapshot). A call must not name it, or
+	// the service and the checkpoint could wait for each other.
+	if g.mu.final != 0 {
 		return g.mu.final - 1
 	}
 	return max(g.mu.restored, g.mu.snapshot)
@@ -171,8 +175,8 @@ func envOf(s *settings.Settings, catalog *checkpoint.Catalog, sink *topology.Sin
 }
 
 // Run delivers until ctx ends or Stop is called. When a service has acknowledged records, its
-// cursors are ahead of those in the latest checkpoint n. Run then calls unsaved, because only a
-// later checkpoint can store them. Run fails only if unsaved does.
+// cursors are ahead of those in the latest checkpoint n. Only a later checkpoint can store them,
+// so Run calls the function unsaved to report that. Run fails only if that function does.
 func (g *Group) Run(ctx context.Context, unsaved func(ctx context.Context, n record.CheckpointID) error) error {
 	defer close(g.stopped)
 	if len(g.readers) == 0 {

@@ -12,6 +12,8 @@ import (
 
 // The warning that a destination lacks records must outlast a restart. This file stores what
 // loss.go knows about each partition as a note in the checkpoint store.
+//
+// A fill is the first delivery of a partition to an empty keyed destination.
 
 const (
 	// lossNotes is the kind of the notes in the checkpoint store.
@@ -78,8 +80,8 @@ func (r *reader) loadHistories(ctx context.Context) error {
 
 func (r *reader) acceptsLoss() bool { return settings.AcceptsLoss(r.settings, r.sink.Topic) }
 
-// saveHistory stores a changed history. It precedes each write, because no later attempt can find
-// a loss that the cursor has passed.
+// saveHistory stores a changed history. It must precede each write: once the write has moved the
+// cursor past the missing records, a later attempt could learn of the loss only from this note.
 func (p *partition) saveHistory(ctx context.Context) error {
 	r := p.reader
 	now := p.losses.historyAt(p.progress().cursor.Offset)

@@ -18,7 +18,7 @@ import (
 const quietPoll = 2 * time.Second
 
 // waitingPoll is the pause after destination.ErrWaiting. It also replaces quietPoll while the writer has
-// parked records.
+// parked records, which the destination has refused for now and which the writer tries again.
 const waitingPoll = 250 * time.Millisecond
 
 // partition passes the records of one partition to its writer, and retries after failures.
@@ -70,8 +70,8 @@ func newPartition(r *reader, cursor record.Position) *partition {
 }
 
 // run writes the records of lane until ctx ends or the writer returns destination.ErrMoved. A call
-// in flight goes on until calls ends. While no records arrive, the writer regularly gets an empty
-// batch, so that it can complete a file or retry refused records.
+// in flight goes on until the context calls ends. While no records arrive, the writer regularly gets
+// an empty batch, so that it can complete a file or retry refused records.
 func (p *partition) run(ctx, calls context.Context, lane *consumer.Lane) error {
 	p.collector = collector{maxRecords: p.reader.Batch, maxBytes: p.reader.prefetch(), whole: p.reader.Atomic}
 	defer p.collector.pending.Reset()
@@ -243,7 +243,8 @@ func (p *partition) noteEnd(offset int64) {
 	p.mu.end = max(p.mu.end, offset)
 }
 
-// progress returns the current progress. A problem of the reader is one of all its partitions.
+// progress returns the current progress. If the partition has no problem of its own, it reports that
+// of its reader, which blocks all the reader's partitions.
 func (p *partition) progress() progress {
 	p.mu.Lock()
 	now := p.mu.progress

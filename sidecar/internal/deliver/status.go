@@ -36,8 +36,10 @@ func (p *problem) lasts() bool { return p != nil && time.Since(p.since) >= stuck
 // lack records.
 func (g *Group) Fill(s *jobstatus.Status) {
 	for _, r := range g.readers {
+		// Only a service has r.calls. Its entry gets a suffix, because an operator that calls a service
+		// may have the same name as the sink.
 		if r.calls != nil {
-			status.AddService(s, r.sink.Name+stepname.Deliver, r.calls) // an operator may have the name of the sink
+			status.AddService(s, r.sink.Name+stepname.Deliver, r.calls)
 		}
 		var stuck []progress
 		for _, p := range r.partitions {

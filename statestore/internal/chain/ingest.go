@@ -14,7 +14,9 @@ import (
 // and given to Pebble. flush.go does this work in the background.
 
 // persistIngested stores all unflushed entries as SSTables, which replace the deltas, and makes the
-// databases ingest them. A restore ingests them again, without reading them.
+// databases ingest them. A restore has Pebble ingest the same files, and so need not load their
+// entries into memory. If the call fails and is retried, s.written and s.flushed skip the steps
+// that are done.
 func (b *Backend) persistIngested(ctx context.Context, s *snapshot, up Uploader) error {
 	if !s.written {
 		if err := b.writeSSTables(ctx, s); err != nil {
@@ -36,16 +38,17 @@ func (b *Backend) persistIngested(ctx context.Context, s *snapshot, up Uploader)
 	b.tail = tail{}
 	b.complete.Store(true)
 	if err := b.considerNextBase(ctx, s, up); err != nil {
-		// The checkpoint is stored. A retry would add its SSTables to the chain a second time.
+		// The checkpoint is already stored, so only warn. Returning the error would cause a retry,
+		// which would add the SSTables to the chain a second time.
 		b.warnNoBase(s.n, err)
 	}
 	return nil
 }
 
 // writeSSTables writes the SSTables of a snapshot, and sets s.below to the files of the chain that
-// stay. The deltas go, because the SSTables replace them. So do the blob files that garbage
-// collection has deleted at earlier checkpoints. If any file goes, the others are linked into a new
-// directory, and the SSTables are written there.
+// stay. The deltas are dropped from the chain, because the SSTables replace them. So are the blob
+// files that garbage collection has deleted at earlier checkpoints. If any file is dropped, the
+// others are linked into a new directory, and the SSTables are written there.
 func (b *Backend) writeSSTables(ctx context.Context, s *snapshot) (err error) {
 	s.below = b.chain
 	blobs := b.dbs.BlobFiles()

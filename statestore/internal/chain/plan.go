@@ -45,8 +45,8 @@ const maxDeltas = 64
 
 // When memory is short, the changes of one checkpoint become SSTables if they are at least
 // Config.DeltaBytes divided by ingestShare. Smaller changes are stored twice, as a delta and later
-// in an SSTable, to avoid tiny SSTables. pendingShare replaces ingestShare in a store with
-// separated tables. Pebble ingests their SSTables many at a time, so smaller ones pay.
+// in an SSTable, to avoid tiny SSTables. A store with separated tables divides by pendingShare
+// instead. Pebble ingests their SSTables many at a time, so a small SSTable costs less there.
 const ingestShare, pendingShare = 8, 16
 
 // A large cache allows large deltas, but that must not make a small state expensive. So deltas of
@@ -56,8 +56,8 @@ const ingestShare, pendingShare = 8, 16
 const smallState, deltasPerState = 64 << 20, 4
 
 // A delta has every key in full. An SSTable stores a shared prefix once, but needs about
-// sstableOverhead more bytes for each entry. Large deltas are flushed if that saves one part in
-// savedShare, as it does for the values of count_distinct.
+// sstableOverhead more bytes for each entry. Large deltas are flushed if SSTables would be smaller
+// by more than 1/savedShare, as it does for the values of count_distinct.
 const sstableOverhead, savedShare = 8, 3
 
 // planner decides the kind of each snapshot. It belongs to the owner goroutine.
@@ -103,7 +103,8 @@ type usage struct {
 	garbage bool
 	// saving estimates the bytes that SSTables would save. It is 0 unless wantsSaving is true.
 	saving int64
-	// window is the number of bytes that a snapshot can upload in good time, or 0.
+	// window is the number of bytes that a snapshot may upload while its checkpoint waits
+	// (Config.Window). It is 0 if there is no such limit.
 	window int64
 }
 
@@ -129,13 +130,15 @@ func (p *planner) next(u usage) kind {
 }
 
 // A snapshot is calm if its changes are small compared with the stored deltas; see planner.calm.
-// calmAfter is the number of calm snapshots in a row that end a burst of changes. Shorter runs also
-// occur at a start or a stop, which must not wait for a delta compaction.
+// calmAfter is the number of calm snapshots in a row after which a burst of changes counts as over,
+// so that mostlyDead may ask for a delta compaction. A job that starts or stops also has a few calm
+// snapshots, and a lower number would make it wait for a delta compaction then.
 const calmAfter = 4
 
 // mostlyDead reports whether deltas of the given size, with the compacted one, are mostly dead
-// data. It waits for maxDeltas checkpoints or the end of a burst, because keys that change all the
-// time would always make it true.
+// data. If the same keys change all the time, the deltas are nearly always mostly dead, and would
+// be compacted again and again. So it reports false until maxDeltas checkpoints have passed since
+// the last flush or delta compaction, or a burst of changes has ended.
 func (p *planner) mostlyDead(size int64, u usage) bool {
 	return (p.age >= maxDeltas || p.calm >= calmAfter) && worthReclaiming(p.compacted+size, u.live)
 }
@@ -172,12 +175,14 @@ func (p *planner) choose(u usage) kind {
 	return delta
 }
 
-// smallDelta is about the bytes that it takes to list one file in maxDeltas manifests. The merge of
-// a smaller delta pays within that many checkpoints.
+// smallDelta is about the bytes that it takes to list one file in maxDeltas manifests. A smaller
+// delta is always worth merging with others (merge.go), because listing it in that many manifests
+// would cost more bytes than copying it.
 const smallDelta = 16 << 10
 
-// mergeIsWasted reports whether a merge of deltas like this snapshot's would not pay, because maxDeltas
-// more of them lead to a flush or a delta compaction. Call it after next.
+// mergeIsWasted reports whether merging the deltas into one file would be wasted work. That is so
+// if maxDeltas more snapshots of this one's size would lead to a flush or a delta compaction, which
+// replaces the deltas anyway. Call it after next.
 func (p *planner) mergeIsWasted(u usage) bool {
 	if u.dirty < smallDelta {
 		return false
@@ -193,8 +198,9 @@ func freesTombstones(u usage, unflushed int64, due bool) bool {
 	return u.garbage && (due || unflushed >= smallState/2)
 }
 
-// wantsSaving reports whether usage.saving should be estimated. That is so whenever the deltas reach
-// a multiple of smallState. They must be a quarter of the state, so that a large one gets few SSTables.
+// wantsSaving reports whether usage.saving should be estimated. That is so whenever the deltas
+// reach a multiple of smallState. The deltas must also be at least a quarter of the size of the
+// tables in memory. Otherwise a large state would be flushed in many small SSTables.
 func (p *planner) wantsSaving(u usage) bool {
 	size := p.bytes + u.dirty
 	return size/smallState > p.bytes/smallState && size >= u.bytes/4

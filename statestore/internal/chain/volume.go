@@ -6,7 +6,8 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// quietBytes is the size of all changes in a checkpoint up to which a process is quiet.
+// quietBytes is the most bytes that all stores together may change in one checkpoint for the
+// process to count as quiet; see Volume.
 const quietBytes = 256 << 10
 
 // Volume adds up the changes that all stores of a process have in each checkpoint. The zero value

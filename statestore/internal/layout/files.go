@@ -22,7 +22,8 @@ const (
 	SeparatedInfix = "-large"
 	// BlobSuffix marks a blob file, which holds large values outside of Pebble.
 	BlobSuffix = ".values"
-	// JournalSuffix marks a journal file, which holds parts of the tails of many stores.
+	// JournalSuffix marks a journal file, which holds the newest changes (the tails) of many
+	// stores; see extent.go.
 	JournalSuffix = ".journal"
 )
 
@@ -32,8 +33,8 @@ func DeltaFile(n record.CheckpointID) string { return fmt.Sprintf("%08d%s", n, D
 // MergedFile returns the name of the file that replaces the deltas up to checkpoint n.
 func MergedFile(n record.CheckpointID) string { return fmt.Sprintf("%08d%s", n, MergedSuffix) }
 
-// AsMerged returns the name of a single checkpoint's delta with MergedSuffix. Under that name,
-// later merges of deltas leave the file out.
+// AsMerged returns the name of a single checkpoint's delta with MergedSuffix. Package chain renames
+// a delta that is too large to be worth copying, because merges skip the files with that suffix.
 func AsMerged(delta string) string { return strings.TrimSuffix(delta, DeltaSuffix) + MergedSuffix }
 
 // IsDelta reports whether file is a delta, merged or not.
@@ -59,7 +60,7 @@ func Immutable(file string) bool {
 // other file.
 func CheckpointOf(file string) (n record.CheckpointID) {
 	if IsIngested(file) || IsDelta(file) {
-		_, _ = fmt.Sscanf(path.Base(file), "%d", &n) // both are named so
+		_, _ = fmt.Sscanf(path.Base(file), "%d", &n) // both names begin with the checkpoint ID
 	}
 	return n
 }
@@ -76,7 +77,8 @@ func Backdated(file string) string {
 }
 
 // DatabaseDir returns the subdirectory with the files of a database, both in a local copy and in
-// the paths of a handle. The first database has none.
+// the paths of a handle. A store can have several Pebble databases after rescaling. The files of
+// the first one are at the top level, so its subdirectory is "".
 func DatabaseDir(database int) string {
 	if database == 0 {
 		return ""

@@ -30,10 +30,13 @@ const (
 	FormatChain = 2
 	// FormatIngested is a Pebble database, followed by ingested SSTables and then by deltas.
 	FormatIngested = 3
-	// FormatMultiDB is several databases, each with or without ingested SSTables, and deltas.
+	// FormatMultiDB is several databases, each with or without ingested SSTables, and deltas. A
+	// store can have several after rescaling.
 	FormatMultiDB = 4
-	// FormatJournaled is any of those three, followed by a tail. A tail is blocks of a snapshot file:
-	// first those in the extents of journal files, and then the inline ones.
+	// FormatJournaled is any of those three, followed by a tail. The tail has the newest changes,
+	// encoded like the blocks of a snapshot file. Its older blocks are in extents, which are this
+	// store's byte ranges in shared journal files. The rest are in the manifest
+	// (StateHandle.Inline).
 	FormatJournaled = 5
 )
 

@@ -47,8 +47,9 @@ type DB struct {
 	key     []byte                // scratch of Get
 	value   []byte                // scratch of Get
 	blobs   *blob.Files
-	// separated are the tables that keep all their values in blob files, decided by the tallies of
-	// the last flush. pending are the SSTables of those tables that Pebble has not ingested yet.
+	// separated are the tables that keep all their values in blob files. That is decided from
+	// tallies, which counts for each table how many values of the last flush were large. pending are
+	// the SSTables of separated tables that Pebble has not ingested yet.
 	separated map[uint32]bool
 	tallies   map[uint32]*tally
 	pending   []pendingSSTable
@@ -57,8 +58,8 @@ type DB struct {
 	// the SSTables that were ingested at the opening to Pebble's names.
 	ingested string
 	restored map[string]string
-	// groups are the key groups that the database serves. Until it is trimmed it may also hold
-	// entries of other key groups, which are never read.
+	// groups are the key groups that the database serves. After a rescale it may also hold entries of
+	// other key groups, which are never read. trimmed is true once those have been removed.
 	groups      layout.GroupSet
 	trimmed     bool
 	compactions *compactions
@@ -75,9 +76,9 @@ type DB struct {
 // one filter per SSTable is cheap compared with rewriting the level below.
 const compactAfter = 32
 
-// open opens the database in dir, new or from a checkpoint, and ingests the SSTables that Weir left
-// there. With readOnly, Pebble runs no compactions. The database is still opened for writing if
-// there are such SSTables, because ingesting them changes it.
+// open opens the database in dir, new or from a checkpoint, and ingests the SSTables in dir that
+// later checkpoints have added to the base. With readOnly, Pebble runs no compactions. The database
+// is still opened for writing if there are such SSTables, because ingesting them changes it.
 func open(dir string, o Config, readOnly bool) (*DB, error) {
 	shared := o.Shared
 	if shared == nil {
@@ -145,7 +146,7 @@ func (d *DB) settings(caches *pebbleCaches, messages logger) *pebble.Options {
 		// Each ingested SSTable spans the whole key range. A compaction therefore rewrites the
 		// whole level below, however few SSTables it merges.
 		L0CompactionThreshold: compactAfter,
-		L0StopWritesThreshold: math.MaxInt32, // nothing is written, and ingestion has its own pace
+		L0StopWritesThreshold: math.MaxInt32, // never stall writes: Weir only ingests, and paces that itself
 		Logger:                messages,
 		MemTableSize:          256 << 10, // the memtable is never written
 	}
@@ -163,7 +164,9 @@ func (d *DB) settings(caches *pebbleCaches, messages logger) *pebble.Options {
 func (d *DB) listener(messages logger, dir string) *pebble.EventListener {
 	return &pebble.EventListener{
 		TableIngested: d.noteIngested,
-		// Pebble lists the SSTables of a compaction only after CompactionEnd, but before it deletes the old ones.
+		// A compaction makes the cached list of SSTables stale. The event CompactionEnd comes too early
+		// to invalidate it, because Pebble does not list the new SSTables yet. It does list them
+		// by the time it deletes the old ones.
 		TableDeleted: func(pebble.TableDeleteInfo) { d.listing.version.Add(1) },
 		DataCorruption: func(info pebble.DataCorruptionInfo) {
 			messages.damaged(dir, info.Path, info.Details)
@@ -245,7 +248,8 @@ func (d *DB) scan(lower, upper []byte, f func(key, value []byte) error) (err err
 }
 
 // Scan calls f for the entries of one key group of a table in order, starting at the key from. It
-// omits keys that are only in pending SSTables.
+// omits keys that are only in pending SSTables. memtable.ColdTier allows that, because those keys
+// were flushed since the store was opened.
 func (d *DB) Scan(table uint32, group record.KeyGroup, from []byte, f func(key, value []byte) error) error {
 	return d.scanValues(append(layout.AppendPrefix(nil, table, group), from...), layout.UpperBound(table, group), f)
 }
@@ -275,7 +279,7 @@ func (d *DB) Close() error {
 }
 
 // logger forwards Pebble's log messages. Pebble's default logger exits the process on a fatal
-// error. This one marks the store as failed, and the caller of Err handles the failure.
+// error. This one marks the store as failed, and the store's owner learns of it from Store.Err.
 type logger struct {
 	log  *slog.Logger
 	fail func(error)
@@ -322,8 +326,9 @@ func sstablesIn(fsys vfs.FS, dir string) (files []string, err error) {
 	return files, nil
 }
 
-// ingestRestored ingests the SSTables of a restored checkpoint, oldest first. Checkpoint numbers
-// only grow along a chain.
+// ingestRestored ingests the SSTables of a restored checkpoint, oldest first, so that newer values
+// replace older ones. Each file is named after the checkpoint that wrote it, and among the files of
+// one handle a higher checkpoint number is always newer.
 func (d *DB) ingestRestored(files []string) error {
 	slices.SortFunc(files, func(a, b string) int {
 		return cmp.Or(cmp.Compare(layout.CheckpointOf(a), layout.CheckpointOf(b)), cmp.Compare(a, b))
@@ -346,7 +351,7 @@ func (d *DB) PebbleName(file string) string {
 }
 
 // OpenReadOnly opens the database in dir for reading during a restore. It may write to dir to
-// ingest SSTables, but syncs nothing.
+// ingest SSTables. It syncs nothing, because o.opening turns fsync off and stays true.
 func OpenReadOnly(dir string, o Config) (*DB, error) {
 	o.opening = new(atomic.Bool)
 	o.opening.Store(true)

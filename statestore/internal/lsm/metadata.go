@@ -12,18 +12,21 @@ import (
 
 // Pebble's formats are pinned. Pebble upgrades a database to the configured version when it opens
 // it, so following pebble.FormatNewest would let a library upgrade write checkpoints that the
-// previous release cannot read. Raising either constant requires a new handle format.
+// previous release cannot read. Raising either constant requires a new value of
+// record.StateHandle.Format, so that the previous release refuses such a checkpoint.
 const (
 	pebbleMajorVersion = pebble.FormatValueSeparation // 24
 	sstableFormat      = sstable.TableFormatPebblev7  // of the SSTables that Weir writes itself
 )
 
-// A database describes itself under the keys that begin with four zero bytes. Two more bytes say
-// what follows.
+// A database stores its metadata under the keys that begin with four zero bytes. No table uses
+// those keys, because an ordinary key begins with the table ID plus one. The next two bytes are
+// aboutFormat or aboutTables.
 const (
-	// aboutFormat has databaseFormat and the number of key groups, four big-endian bytes each.
+	// aboutFormat marks the format record. Its value is databaseFormat and the number of key
+	// groups, four big-endian bytes each.
 	aboutFormat = 0
-	// aboutTables is followed by a table ID, and has that table's name.
+	// aboutTables is followed in the key by a table ID. The value is that table's name.
 	aboutTables = 1
 
 	// databaseFormat is the version of the layout of keys and entries in a database.

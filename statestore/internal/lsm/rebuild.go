@@ -12,8 +12,9 @@ import (
 
 // After a restart the blob index is empty. Each lookup then checks a filter in every uncompacted
 // SSTable and rereads blocks, at three times the cost of the value itself, just when the job has
-// the most to catch up on. So once the changes to a table go into the index, the locations of its
-// other keys are read from the database in the background.
+// the most to catch up on. Once a flush finds that a table is separated, flushes add the keys that
+// they write to the index. A rebuild adds the table's other keys, by reading their value locations
+// from the database in the background.
 
 // rebuildBatch is the number of database entries between two updates of the index.
 const rebuildBatch = 1024
@@ -45,8 +46,9 @@ type rebuild struct {
 }
 
 // rebuildIndex starts a goroutine that reads the value locations of a table into the index, until
-// the index has limit bytes. Every later change goes into the index at once, so whatever the index
-// has for a key is newer than what the rebuild finds.
+// the index has limit bytes. Flushes go on meanwhile, and put their changes into the index at once.
+// A location that the index already has is therefore newer than the one that the rebuild finds, and
+// blob.Files.Restore keeps it.
 func (s *Set) rebuildIndex(d *DB, table uint32, limit int64) {
 	r := rebuild{d, table, limit, d.blobs.IndexEpoch()}
 	d.rebuilds.active.Add(1)
@@ -55,7 +57,9 @@ func (s *Set) rebuildIndex(d *DB, table uint32, limit int64) {
 		for g := range s.config.Groups {
 			group := record.KeyGroup(g) //nolint:gosec // few
 			if s.at(group) == d && r.group(group) != nil {
-				return // lookups keep asking Pebble, and corruption has been reported by now
+				// The error can be dropped. Lookups ask Pebble for keys that the index lacks, and
+				// Pebble reports a corrupt file through its event listener.
+				return
 			}
 		}
 	})
@@ -95,14 +99,15 @@ func (r rebuild) restore(group record.KeyGroup, batch []blob.Located) error {
 func (d *DB) uncompacted() int {
 	levels, err := d.db.SSTables()
 	if err != nil {
-		return 0 // the result only sets priorities
+		return 0 // a wrong count only changes when background work is done
 	}
 	return len(levels[0])
 }
 
 // settling reports whether lookups are temporarily slow: level 0 has many SSTables, and an index
-// rebuild is running or may begin with the next flush. The latter holds while d.tallies is nil,
-// before the first Flusher.Write to the database since it was opened.
+// rebuild is running or may begin with the next flush. d.tallies is nil until the first flush since
+// the database was opened, which decides whether a rebuild begins. Blob garbage collection needs
+// many lookups, so it is skipped while the database is settling.
 func (d *DB) settling() bool {
 	return (d.tallies == nil || d.rebuilds.running()) && d.uncompacted() > compactAfter
 }

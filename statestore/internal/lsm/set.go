@@ -33,8 +33,8 @@ const databaseDir = "db"
 type Set struct {
 	config Config
 	dbs    []*DB
-	// serving is true once dbs has a database and no longer changes. The background may create that
-	// database, so the owner must not read dbs before.
+	// serving is true once dbs has a database and no longer changes. The background goroutine may
+	// be creating that database, so the owner goroutine must not read dbs until serving is true.
 	serving atomic.Bool
 	// rest are the key groups for the database that EnsureDatabase creates.
 	rest layout.GroupSet
@@ -101,8 +101,9 @@ func (s *Set) Truncate(n int) error {
 }
 
 // ServeRest assigns the key groups that no restored database serves to the first database, which
-// need not exist yet. Entries that this database has for them date from before another
-// store owned them. ServeRest removes those, and reports whether there were any.
+// need not exist yet. That database may still have stale entries for these key groups, from before
+// an earlier rescale moved the key groups to another store. Lookups would now find those entries,
+// so ServeRest removes them, and reports whether there were any.
 func (s *Set) ServeRest(ctx context.Context, rest layout.GroupSet) (stale bool, err error) {
 	if len(s.dbs) == 0 {
 		s.rest = rest
@@ -133,7 +134,7 @@ func (s *Set) EnsureDatabase() error {
 		return err
 	}
 	d.groups = s.rest
-	d.trimmed = true
+	d.trimmed = true // a new database has no entries of other key groups to remove
 	s.serving.Store(true)
 	return nil
 }
@@ -141,13 +142,15 @@ func (s *Set) EnsureDatabase() error {
 // HasDatabase reports whether a database serves the key groups. Any goroutine may call it.
 func (s *Set) HasDatabase() bool { return s.serving.Load() }
 
-// Opened turns on fsync and compactions.
+// Opened turns on fsync and compactions, which are off while the store opens. Files written until
+// then are discarded after a crash anyway, and compactions would delay the opening.
 func (s *Set) Opened() {
 	s.config.opening.Store(false)
 	s.poke()
 }
 
-// PauseCompactions keeps the SSTables as they are until ResumeCompactions.
+// PauseCompactions keeps the SSTables as they are until ResumeCompactions. A restore that uploads
+// SSTables ahead of the first base calls it, so that compactions do not replace the uploaded files.
 func (s *Set) PauseCompactions() { s.config.paused.Store(true) }
 
 // ResumeCompactions undoes PauseCompactions. It does nothing if they are not paused.
@@ -198,7 +201,8 @@ func (s *Set) Get(table uint32, group record.KeyGroup, key []byte) ([]byte, bool
 }
 
 // GetAll implements memtable.ColdTier. With several databases, it splits keys into runs that one
-// database serves. It stops once the values have reached memtable.FetchBytes.
+// database serves. It stops once the values have reached memtable.FetchBytes. The remaining keys
+// are looked up later, when the operator reads them.
 func (s *Set) GetAll(table uint32, keys []memtable.Lookup, values []byte) ([]byte, error) {
 	if s.HasDatabase() && len(s.dbs) == 1 {
 		return s.dbs[0].getAll(table, keys, values)

@@ -15,11 +15,11 @@ const MaxOpenFiles = 2*maxTables + maxBlobFiles + MaxDatabases*otherFiles
 
 const (
 	// maxTables limits the SSTables that Pebble has open, and separately those that multiget has
-	// open. After a restart a lookup checks a filter in every uncompacted SSTable, so those have
-	// extra room.
+	// open. After a restart a lookup checks the Bloom filter of every uncompacted SSTable. There can
+	// be MaxSSTables of those, so the limit lets them all stay open in addition to 300 others.
 	maxTables = 300 + MaxSSTables
-	// maxBlobFiles limits the open blob files. It is the most that one database has, so files are
-	// closed only in a store with several databases.
+	// maxBlobFiles limits the open blob files. One database has no more blob files than this, so
+	// only a store with several databases has to close and reopen some.
 	maxBlobFiles = blob.FilesPerSSTable * MaxSSTables
 	// otherFiles is the number of a database's other open files: its lock, manifest and
 	// directories, and the files being written.

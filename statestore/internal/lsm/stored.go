@@ -9,13 +9,15 @@ import (
 	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
-// Stored is a database of a checkpoint that is read in place. Any goroutine may use it.
+// Stored is a database of a checkpoint that is read in place, which means without downloading its
+// SSTables first. Any goroutine may use it.
 type Stored struct {
 	db     *DB
 	tables []string
 }
 
-// OpenStored opens a result of layout.DatabasesOf. ctx applies to all reads of files until Close.
+// OpenStored opens one database of a checkpoint. base lists the files of that database only, and is
+// one of the handles that layout.DatabasesOf returns. ctx applies to all reads of files until Close.
 func OpenStored(ctx context.Context, base record.StateHandle, o Config, files Files) (*Stored, error) {
 	db, err := openInPlace(ctx, base, o, files)
 	if err != nil {

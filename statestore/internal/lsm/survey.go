@@ -22,7 +22,7 @@ var errStepEnds = errors.New("the step of the survey is complete")
 // Survey measures the live entries of a Set, in steps. It does not see pending SSTables.
 type Survey struct {
 	// Thresholds has, by table ID, the TTL stamp below which entries have expired, or 0 for a table
-	// without a TTL.
+	// without a TTL. The stamp is the number at the start of each value (layout.StampSize).
 	Thresholds []int64
 
 	// at is the table and key group in which the next step begins. from is the key at which it
@@ -31,7 +31,8 @@ type Survey struct {
 	from []byte
 	// left is the bytes that the current step may still examine.
 	left int64
-	// entries and bytes count the live entries, and expired is the size of the others.
+	// entries is the number of live entries, and bytes is their size. expired is the size of the
+	// expired entries.
 	entries, bytes, expired int64
 }
 
@@ -41,9 +42,9 @@ func (v *Survey) Done() bool { return v.at.table == len(v.Thresholds) }
 // MostlyExpired reports whether most of the data so far has expired.
 func (v *Survey) MostlyExpired() bool { return v.expired > v.bytes }
 
-// LiveBytes returns the size of the live entries without the compression of SSTables. deleted is
-// the number of keys that are deleted in memory but still in the databases. That many entries of
-// the mean size are subtracted.
+// LiveBytes returns the uncompressed size of the live entries. deleted is the number of keys that
+// are deleted in memory but still in the databases. The survey has counted those as live, so that
+// many entries of the mean size are subtracted.
 func (v *Survey) LiveBytes(deleted int64) int64 {
 	if deleted >= v.entries {
 		return 0

@@ -37,7 +37,8 @@ type ColdTier interface {
 	// it.
 	GetAll(table uint32, keys []Lookup, values []byte) ([]byte, error)
 	// Scan calls visit for the keys of a key group in order, starting at from. It may omit keys
-	// that were flushed since the store was opened.
+	// that were flushed since the store was opened, because it serves only to warm up the cache
+	// after a restore.
 	Scan(table uint32, group record.KeyGroup, from []byte, visit func(key, value []byte) error) error
 	// ScanKeys calls visit for the keys of a key group in order, starting at from, without reading
 	// their values. It may omit keys that were flushed since the store was opened, and may also
@@ -66,9 +67,9 @@ type Cache struct {
 	// walked is the generation of the newest snapshot that also reads entries of older generations.
 	walked       uint32
 	hits, misses int64
-	// loads counts the accesses to keys that were neither in memory nor prefetched, and so count as
-	// no hit. reloads counts the misses that found their key in the cold tier, once the cache has
-	// evicted any key.
+	// loads counts the accesses that were not hits, because the key was neither in memory nor
+	// prefetched. reloads counts the misses that found their key in the cold tier, once the cache
+	// has evicted any key.
 	loads, reloads int64
 	// round counts the calls of Table.Warm. Each call begins a round, in which the operator
 	// processes the records whose keys that call has prefetched.
@@ -120,7 +121,8 @@ func (c *Cache) addTable(name string) *Table {
 func (c *Cache) TableNames() []string { return slices.Clip(c.names) }
 
 // AdoptTables creates the missing tables of a restored database, given their names by ID. It
-// reports whether the tables of the cache have the same IDs.
+// reports false if the cache already uses one of those IDs for another table. The database
+// identifies tables by ID, so its entries would then be read as those of the wrong table.
 func (c *Cache) AdoptTables(names []string) bool {
 	for id, name := range names {
 		if id == len(c.names) {
@@ -245,10 +247,13 @@ func (c *Cache) mayChange(sh *shard, ref, g uint32) bool {
 	return g <= persisted && c.walked <= persisted
 }
 
-// touch counts a hit and, if entries can be evicted, sets the clock bit of the key. The first use
-// of an entry that Warm loaded for the current records does not set the bit: most keys of a large
-// state must be evicted before they are used again. Such an entry is recognized by the shard's
-// round and by a ref of at least shard.brought.
+// touch counts a hit and, if entries can be evicted, sets the clock bit of the key. The bit
+// protects the entry from the next eviction.
+//
+// An entry that Warm has just loaded for the current records does not get the bit. In a large
+// state, most such keys are not used again soon, and they would push out the keys that are. The
+// entry was just loaded if the shard's round is the current one, and its ref is at least
+// shard.brought.
 func (c *Cache) touch(sh *shard, place int) {
 	c.hits++
 	if slot := sh.index[place]; c.cold != nil && (sh.round != c.round || int(uint32(slot)) < sh.brought) {

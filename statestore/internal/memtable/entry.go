@@ -4,13 +4,14 @@ import "encoding/binary"
 
 // An entry is a header, the key and room for the value. The header begins with the generation that
 // last changed it and a word whose upper three bits are flags. Most entries are small, and their
-// header ends there: with a key and a count of eight bytes each it is a third of their memory.
+// header ends there: even those eight bytes are a third of a typical entry, which has a key and a
+// counter of eight bytes each.
 //
 //	small  generation │ flags, size in units (8 bits), length of the key (10), length of the value (11)
 //	wide   generation │ flags, size in units (29 bits) │ length of the key │ length of the value
 //
-// A tombstone says that the key does not exist, whatever lies beneath. A dead entry was replaced,
-// and must not be persisted.
+// A tombstone says that the key does not exist, even if the cold tier or an older snapshot has a
+// value for it. A dead entry was replaced, and must not be persisted.
 type entry []byte
 
 const (

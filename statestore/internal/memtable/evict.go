@@ -10,9 +10,9 @@ type eviction struct {
 	grown []tableShard
 	hand  clockHand
 	// stuck records the last eviction pass that ended above the cache limit: the bytes left, and
-	// the flushed generation at that time. Freeze also sets both, to put eviction off after large
-	// changes. spared is true if the pass skipped recently used entries, in which case another pass
-	// may succeed.
+	// the flushed generation at that time. Freeze also sets both if it has frozen many changes, to
+	// delay eviction until those are flushed; see futile. spared is true if the pass skipped
+	// recently used entries, in which case another pass may succeed.
 	stuck struct {
 		bytes   int
 		flushed uint32
@@ -24,7 +24,8 @@ type eviction struct {
 	expiring bool
 	// evicted is true once a shard may have dropped keys.
 	evicted bool
-	// marks is scratch memory for the fingerprints that noteCold adds.
+	// marks is scratch memory for the fingerprints (short hashes) of the keys that a rebuild
+	// evicts. noteCold adds them to the shard's record of its cold keys (coldkeys.go).
 	marks []uint32
 	// fingerprintBytes is the memory of the coldKeys of all shards. It is a part of Cache.bytes.
 	fingerprintBytes int
@@ -56,7 +57,8 @@ func (c *Cache) Maintain() error {
 	for _, g := range c.grown {
 		sh := g.shard
 		// A rebuild copies the shard. It pays only if it frees over a third of the memory in use,
-		// and the arena has grown by a quarter since the last one.
+		// and the arena has grown by a quarter since the last one. sh.buried is the garbage that it
+		// cannot free yet: the tombstones of the current generation.
 		if sh.garbage-sh.buried <= sh.arena.used()/3 || sh.arena.size < sh.rebuildAt {
 			continue
 		}
@@ -73,10 +75,10 @@ func (c *Cache) Maintain() error {
 	return nil
 }
 
-// evictAbove returns the memory, in bytes, above which eviction is due. At the dirty limit, much of
-// the memory is changes that cannot be evicted yet, and a rebuild would mostly copy them. The
-// threshold is then higher by Config.DirtyBytes. Eviction does not stop altogether, because large
-// rows can reach the dirty limit with every batch.
+// evictAbove returns the memory, in bytes, above which eviction is due. When the changes that no
+// snapshot has stored yet are at their limit (Full), much of the memory cannot be evicted, and a
+// rebuild would mostly copy those changes. The threshold is then higher by Config.DirtyBytes.
+// Eviction does not stop altogether, because large rows can reach that limit with every batch.
 func (c *Cache) evictAbove() int64 {
 	if c.Full() {
 		return c.Limit() + c.config.DirtyBytes

@@ -69,7 +69,7 @@ func (t *Table) fetch(records []record.Record, group func(*record.Record) record
 		return nil
 	}
 	f.sort()
-	defer func() { // the records' memory is not kept alive
+	defer func() { // the keys point into the records, and would keep their memory alive
 		clear(f.missing)
 		clear(f.keys)
 	}()
@@ -89,14 +89,15 @@ func (t *Table) fetch(records []record.Record, group func(*record.Record) record
 }
 
 // want adds a key to fetcher.missing if it is not in memory and the cold tier may have it. It
-// compares only hashes and reads no entry, so a key that has the hash of another one is left to a
-// single lookup.
+// compares only hashes and reads no entry, so it overlooks a missing key whose hash equals that of a
+// key in memory. Such a key is looked up alone when the operator asks for it.
 func (t *Table) want(group record.KeyGroup, key []byte) {
 	s := t.shard(group)
 	if s == nil || !s.coldKeys.exist() {
 		return
 	}
-	// Note where the entries of this fetch will begin in the arena; see Cache.touch.
+	// Note where the entries of this fetch will begin in the arena. Cache.touch then does not mark
+	// them as recently used at their first use, so that keys that are used only once are evicted.
 	if s.round != t.cache.round {
 		s.round, s.brought = t.cache.round, s.arena.end()
 	}
@@ -159,10 +160,12 @@ func (f *fetcher) read(t *Table) error {
 	return cmp.Or(errs[:]...)
 }
 
-// yield gives the processor to a waiting snapshot or index rebuild. The readers and their subtask
-// pass processors directly to each other, and Go checks for a goroutine that returns from a system
-// call only on every 61st scheduling round (runtime.findRunnable). Starving that work gains
-// nothing: records eventually wait for the snapshot, and are slow without the index.
+// yield lets other goroutines run while a snapshot, a background flush or a rebuild of the cold
+// tier's index is under way. Such work makes system calls, after which its goroutine may land in
+// Go's global run queue. The readers and their subtask keep waking each other, and Go then checks
+// that queue only on every 61st scheduling round (runtime.findRunnable). Without yield, that work
+// would starve, which slows the records too: they eventually wait for the snapshot, and their
+// lookups are slow without the index.
 func (c *Cache) yield() {
 	if c.frozenBytes.Load() > 0 || c.hold.bytes.Load() > 0 || c.cold.Rebuilding() {
 		runtime.Gosched()
@@ -186,7 +189,7 @@ func (t *Table) admitLookup(w *Lookup) error {
 }
 
 // Fetch loads the keys of records as Table.Warm does after misses, and returns the error that Warm
-// only logs.
+// only logs. It is for the tests of package statestore.
 func Fetch(t *Table, records []record.Record, group func(*record.Record) record.KeyGroup) error {
 	return t.fetch(records, group)
 }

@@ -18,7 +18,8 @@ type Scope uint8
 const (
 	// Changes is the entries that the frozen generation changed.
 	Changes Scope = iota
-	// Unflushed is all entries that the cold tier does not have. The two together are the state.
+	// Unflushed is all entries that the cold tier does not have. Such a snapshot and the cold tier
+	// together hold the whole state.
 	Unflushed
 	// Flush is all entries that the cold tier does not have, in a snapshot that will be flushed to
 	// it.
@@ -41,8 +42,8 @@ type Frozen struct {
 	// dirtyLimit is a copy of the configured limit on unpersisted changes. Only the owner goroutine
 	// may read the original.
 	dirtyLimit int64
-	// liveBytes estimates the entries in use, and tombstones bounds the deletions that are not
-	// flushed.
+	// liveBytes estimates the size of the entries in use. tombstones is an upper bound on the
+	// number of deletions that are not flushed.
 	liveBytes, tombstones int
 }
 
@@ -93,8 +94,9 @@ func (c *Cache) Freeze(scope Scope) *Frozen {
 	}
 	c.planShrink(slack)
 	if int64(f.bytes) >= c.Limit()/2 {
-		// An eviction would now copy these changes, while the snapshot keeps the originals in memory.
-		// So it waits until they are flushed, or memory grows further; see futile.
+		// The frozen changes fill half of the cache, and cannot be evicted yet. An eviction would
+		// only copy them, while the snapshot keeps the originals in memory. Setting stuck postpones
+		// it until the next flush, or until memory has grown further; see Cache.futile.
 		c.stuck.bytes, c.stuck.flushed = c.bytes, flushed
 	}
 	c.generation++
@@ -115,11 +117,12 @@ func (f *Frozen) count(sh *shard) {
 // LiveBytes estimates the size of all entries in memory that are neither replaced nor deleted.
 func (f *Frozen) LiveBytes() int64 { return int64(f.liveBytes) }
 
-// Tombstones returns at most how many keys of the cold tier are deleted only in memory.
+// Tombstones returns an upper bound on the number of keys that are deleted in memory and still
+// exist in the cold tier.
 func (f *Frozen) Tombstones() int64 { return int64(f.tombstones) }
 
-// Thresholds returns, by table ID, the TTL stamp below which entries have expired. The caller must
-// not change the slice.
+// Thresholds returns, by table ID, the TTL stamp below which entries have expired. The stamp is the
+// time in the first eight bytes of a value; see Table.Expire. The caller must not change the slice.
 func (f *Frozen) Thresholds() []int64 { return f.expired }
 
 // Scope tells which entries the view holds.
@@ -144,10 +147,12 @@ func (s *shard) freeze(generation uint32, scope Scope, flushed uint32) (p frozen
 		p.index, s.walker = s.index, generation
 		needed = needed || s.live > 0
 	}
+	// The snapshot now owns the dirty list. Its memory can be reused once the snapshot is persisted.
 	s.spare = s.dirty
 	if len(s.dirty) < cap(s.dirty)/4 { // do not keep a mostly unused list
 		s.spare = nil
 	}
+	// Start the bookkeeping of the next generation. All entries so far now count as frozen.
 	s.buried, s.outgrown = 0, s.outgrown[:0]
 	s.dirty, s.frozen, s.freed.reusable = nil, s.arena.end(), len(s.freed.list)
 	return p, needed
@@ -177,7 +182,8 @@ func (f *Frozen) Covers(wanted func(record.KeyGroup) bool) bool {
 }
 
 // MarkRead declares that no entry of the view will be read again. The owner may then change entries
-// in place, however long the upload takes, unless a view is held.
+// in place, however long the upload takes. While a flush in the background still reads an earlier
+// view (a hold; see hold.go), that permission is postponed until the hold ends.
 func (f *Frozen) MarkRead() {
 	c := f.cache
 	c.hold.read = f.generation

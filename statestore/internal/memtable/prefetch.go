@@ -51,7 +51,7 @@ func (t *Table) Warm(records []record.Record, group func(*record.Record) record.
 	w := &t.prefetcher
 	missed := t.cache.misses - w.misses
 	w.misses = t.cache.misses
-	t.cache.round++
+	t.cache.round++ // lets Cache.touch recognize the entries that this call loads
 	// Each miss earns fetchWorth records of credit, and each record of the last call spends one. So
 	// batched fetches go on while more than one in fetchWorth records misses.
 	w.credit = min(max(w.credit+missed*fetchWorth-int64(w.ahead), 0), maxFetchCredit)
@@ -103,9 +103,10 @@ func (s *shard) prefetchFor(place, n int) {
 	}
 }
 
-// locate finds a key as shard.find does, and returns its hash too. It first tries two places that
-// need no hashing: that of the next key that Warm has seen, and that of the previous call, because
-// operators read a key and then write it. The key that lies there decides, so stale places are safe.
+// locate finds a key as shard.find does, and returns its hash too. To avoid hashing, it first
+// guesses the place. The guess is the place that Warm has noted for the next record, if that is in
+// this shard. Otherwise it is the place from the previous call, because operators read a key and then
+// write it. A stale guess is safe, because the key at that place is compared with the wanted one.
 func (t *Table) locate(s *shard, key []byte) (place int, hash, ref uint32) {
 	w := &t.prefetcher
 	if w.next < w.placed && w.shards[w.next] == s {

@@ -2,15 +2,17 @@ package memtable
 
 // Maintain rebuilds a shard when it grows. After a backlog, a shard may be mostly garbage and not
 // grow again for hours. So Freeze also measures the slack, which is the memory that no live entry
-// needs. If the slack is most of the cache, and the changes will not soon use it, Maintain rebuilds
-// the shards that have it.
+// needs. If the slack is most of the cache, and new changes, at their present rate, will not fill
+// it soon, Maintain rebuilds the shards that have it.
 
 const (
 	// minSlack is the least slack that is worth any work, in bytes.
 	minSlack = 1 << 20
-	// The slack must exceed the changes of slackGenerations generations like the last one.
+	// slackGenerations keeps memory that will soon be needed again: the slack must exceed that many
+	// times the size of the last generation's changes.
 	slackGenerations = 64
-	// shrinkStep is the memory of the shards after which one call of Maintain stops.
+	// shrinkStep limits the work of one call of Maintain, which stops once it has rebuilt shards of
+	// this total size, in bytes.
 	shrinkStep = 8 << 20
 )
 
@@ -61,8 +63,10 @@ func (c *Cache) shrink() error {
 			return err
 		}
 
+		// A rebuild sizes the index for the number of keys that the shard had before, so shrink the
+		// index separately.
 		before := sh.bytes()
-		sh.resizeIndex(indexFor(sh.used)) // a rebuild leaves room for as many keys as there were
+		sh.resizeIndex(indexFor(sh.used))
 		c.bytes += sh.bytes() - before
 		c.pinned += sh.slack()
 	}

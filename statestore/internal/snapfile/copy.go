@@ -13,8 +13,8 @@ import (
 // This file joins snapshot files without decoding their entries. A file consists of blocks of
 // entries. If it is compressed, runs of blocks form frames, and a large frame is copied as it is.
 
-// keptFrame is the compressed size from which a copy takes a frame as it is. Smaller frames shrink
-// when they are compressed again, together with their neighbours.
+// keptFrame is the least compressed size of a frame that is copied unchanged. A smaller frame is
+// decompressed and compressed again together with its neighbours, because that saves space.
 const keptFrame = 4 << 10
 
 // CopyBlocks appends the blocks of another snapshot file. It verifies the checksum of each block
@@ -33,7 +33,8 @@ func (d *Writer) CopyBlocks(r io.Reader, groups int) error {
 	return d.copyPlain(&frameReader{in: in})
 }
 
-// copyPlain copies blocks up to the last one of a file.
+// copyPlain copies uncompressed blocks. It does not copy the file's last block, which has only the
+// number of entries, but adds that number to d.entries.
 func (d *Writer) copyPlain(in io.Reader) error {
 	var block bytes.Buffer
 	for {

@@ -27,8 +27,8 @@ type Place struct {
 func endsFile(payload []byte) bool { return len(payload) > 0 && payload[0] == 0 }
 
 // ReadPages divides a snapshot file into pages, and calls visit with each and its place in the
-// file. A page is a frame, or else ends with the block that brings it to size bytes. visit may keep
-// the page.
+// file. In a compressed file, each frame is one page. Otherwise a page takes whole blocks until it
+// has at least size bytes. visit may keep the page.
 func ReadPages(r io.Reader, groups, size int, visit func(Place, Page) error) error {
 	in, framed, err := checkHeader(r, groups)
 	if err != nil {

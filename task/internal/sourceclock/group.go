@@ -9,13 +9,14 @@ import (
 )
 
 // group is shared by the sources with event time that meet the same sources and have the same idle
-// period. Their partitions follow, and wait for, only the partitions that they meet.
+// period. A partition's watermark may follow other partitions while it is idle, and a partition may
+// pause for others that are behind. In both cases, only the partitions that it meets count.
 type group struct {
 	// met has the indexes of the sources that the group meets, including its own.
 	met  []int
 	idle time.Duration
-	// buffers is true if the records reach a step that goes by time, which stores them until the
-	// watermark passes them. Otherwise reading ahead costs nothing, and needs no pause.
+	// buffers is true if the records reach a step that stores them until the watermark passes them,
+	// such as a window. Otherwise reading ahead costs nothing, and needs no pause.
 	buffers bool
 	// own is the lead of this subtask and job is that of all subtasks, as of the last updateGroups.
 	own, job record.Lead
@@ -24,7 +25,8 @@ type group struct {
 // formGroups gives each source with event time its group. Every subtask gets the same groups in the
 // same order.
 func (c *Clock) formGroups() {
-	// The topics of a pattern share their Timing, and there may be thousands of them.
+	// A topic pattern may give thousands of sources. They share one Timing (their time options), so
+	// their group is looked up only once.
 	known := map[*topology.Timing]*group{}
 	for i := range c.sources {
 		s := &c.sources[i]

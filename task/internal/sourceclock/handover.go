@@ -32,7 +32,8 @@ func handedOver(stored record.Clock) record.Clock {
 }
 
 // restoreHandover finds out from the restored clock whether the handover is still to come. If so,
-// the mark handingOver has replaced the greatest time, which is derived from the watermark again.
+// the checkpoint has the marker handingOver in place of the greatest time. restoreHandover then
+// computes the greatest time from the stored watermark.
 func (p *partition) restoreHandover() {
 	p.onKafkaTime = p.clock.Greatest == handingOver
 	if !p.onKafkaTime {
@@ -67,8 +68,9 @@ func (p *partition) compareClocks(r *record.Record) {
 	p.handOver(r, written)
 }
 
-// handOver ends the handover if the event time of r is close to written, its Kafka timestamp, or if
-// r has no Kafka timestamp. Otherwise it replaces the event time by the Kafka timestamp.
+// handOver switches the partition to event times if the event time of r is close to its Kafka
+// timestamp (written), or if r has no Kafka timestamp. Otherwise it replaces the event time of r by
+// the Kafka timestamp.
 func (p *partition) handOver(r *record.Record, written int64) {
 	lag := written - r.Timestamp
 	switch {
@@ -76,7 +78,9 @@ func (p *partition) handOver(r *record.Record, written int64) {
 	case lag > maxHandoverLag, -lag > p.source.time.ClockTolerance().Milliseconds():
 		r.Timestamp = written
 		return
-	default: // no record may be due before those that are still in flight
+	// Earlier records may still be in flight, with their Kafka timestamps as due times. Raising the
+	// watermark to the greatest of those times keeps the following records from being due before them.
+	default:
 		p.observe(min(written, p.wall))
 		p.raise(p.clock.Greatest)
 	}

@@ -9,9 +9,10 @@ import (
 )
 
 // A partition of a topic that the job itself writes mixes the results of several input partitions,
-// which may be far apart during a backlog. This file holds the watermarks of such a topic back, and
-// keeps this promise: a row raises the watermark only after the results of all records that were in
-// the job's input when that row was read.
+// which may be far apart during a backlog. A row from a fast input would then raise the watermark,
+// and make the results of a slow input late. So this file holds the watermarks of such a topic back.
+// When the job reads a row of the topic, its input may still have unprocessed records. The row
+// raises the watermark only once the results of all those records have been read from the topic too.
 //
 // The subtasks work in rounds. Each step of a round begins when all have finished the one before:
 //
@@ -24,24 +25,28 @@ import (
 
 // relay runs the rounds for one source.
 type relay struct {
-	// stages has the sources to read in each turn of step 2, and then the source itself.
+	// stages lists the sources that a round reads to their ends, upstream first. Each entry is called a
+	// stage, and feeds the topics of the next one. The last stage is the relay's own source.
 	stages [][]*source
 	// held has the partitions of the source in this subtask.
 	held []*partition
-	// done counts the finished steps of all rounds, and triggered is the last barrier before that.
+	// done counts the steps that this subtask has finished, over all rounds. triggered is the newest
+	// barrier that it had seen when it finished the last of them.
 	done      int64
 	triggered record.CheckpointID
 	// began is when the current step has begun, and zero while another subtask is behind.
 	began time.Time
 	// unread has the partitions for which the current step waits.
 	unread []awaitedEnd
-	// after is the last barrier that may have preceded a record of the previous step.
+	// after is the newest barrier that any subtask had seen when it finished the previous step. Only a
+	// later barrier is sure to follow all records of that step.
 	after record.CheckpointID
 }
 
 // hold is the part of a partition that serves a relay. Both times may be record.NoTime.
 type hold struct {
-	// proposed is the watermark that the partition would have, and noted is that of step 1.
+	// proposed is the watermark that the partition would have, and noted is the value of proposed
+	// at the start of the current round.
 	proposed, noted int64
 }
 
@@ -86,7 +91,9 @@ func (c *Clock) writersOf(readers []*source) (writers []*source) {
 // add makes r hold the watermark of p.
 func (r *relay) add(p *partition) {
 	r.held = append(r.held, p)
-	if p.source.estimated() { // the checkpoint has only the greatest timestamp
+	// Without event time, a checkpoint stores only the greatest timestamp, and not the watermark that
+	// the rounds had released. The watermark therefore starts again from nothing.
+	if p.source.estimated() {
 		p.clock.Watermark = record.NoTime
 	}
 	p.hold = &hold{proposed: p.clock.Watermark, noted: record.NoTime}
@@ -123,7 +130,8 @@ func (c *Clock) Relay(others []*record.Watermark, b Barriers) (moved bool) {
 // AwaitsBarrier reports whether a watermark needs a further checkpoint to advance.
 func (c *Clock) AwaitsBarrier() bool { return slices.ContainsFunc(c.relays, (*relay).flushes) }
 
-// asLead returns the form in which subtasks exchange their steps, after the leads of the readers.
+// asLead packs done and triggered into a lead, for the other subtasks. leads.go gives its position in
+// the list that they exchange.
 func (r *relay) asLead() record.Lead {
 	return packLead(r.done, int64(r.triggered), record.NoTime)
 }
@@ -145,8 +153,9 @@ func (r *relay) survey(others []*record.Watermark, index int) (slowest, furthest
 	return slowest, furthest, last
 }
 
-// step returns the place in the current round. Step 0 notes the watermarks. Each odd step reads one
-// stage to its end, and each other step waits for a barrier to push the results into Kafka.
+// step returns the place in the current round. Unlike the list at the top of the file, it counts from
+// 0, and includes the repetitions. Step 0 notes the watermarks. Each odd step reads one stage to its
+// end, and each other step waits for a barrier to push the results into Kafka.
 func (r *relay) step() int { return int(r.done % int64(2*len(r.stages))) }
 
 // flushes reports whether the current step has begun, and waits for a barrier.
@@ -219,7 +228,8 @@ func (e *awaitedEnd) isReached(in Input, since time.Time) bool {
 	if !in.CaughtUp(p.at).Before(since) {
 		return true
 	}
-	if p.source.writers != nil { // End leaves out the open transaction of the job
+	// End is the last stable offset, so it lies before the results in the job's open transaction.
+	if p.source.writers != nil {
 		return false
 	}
 

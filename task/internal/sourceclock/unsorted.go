@@ -1,17 +1,21 @@
 package sourceclock
 
-// slightDisorder is how far beyond the watermark's delay a record may lag without counting as
-// unsorted, in milliseconds.
+// slightDisorder is in milliseconds. A record counts as unsorted if it lags behind the greatest time
+// of its partition by more than the source's disorder plus slightDisorder.
 const slightDisorder = 60_000
 
-// Unsorted describes the records of a partition that were far behind its greatest event time. A
-// rebuild cannot tell from such a record how recent the deleted records before it were.
+// Unsorted describes the records of a partition that were far behind its greatest event time.
+//
+// A rebuild estimates the times of the records that Kafka has deleted from the first ones that
+// remain. If those are far behind, the deleted records may be much more recent than they suggest.
+// The job therefore notes such records while it runs.
 type Unsorted struct {
 	Source    string
 	Partition int32
 	// First and Last are the offsets of the first and the last of the Records.
 	First, Last, Records int64
-	// Lag is the most milliseconds by which one was behind. Greatest is the greatest time before Last.
+	// Lag is the greatest lag among these records, in milliseconds. Greatest is the partition's
+	// greatest event time when the record at Last was read.
 	Lag, Greatest int64
 }
 

@@ -3,20 +3,23 @@
 //
 // # Phases
 //
-// A SQL script becomes a pipeline file first, so all phases see sources, operators and sinks. Each
-// phase or its rules show an example.
+// A SQL script becomes a pipeline file first, so all phases see sources, operators and sinks. The
+// comments of each phase, or of its rules, have an example.
 //
 //	written    holds the file as names and texts
 //	check      validates it, and builds the graph of package dag
 //	rewrite    marks the steps that can do less work
-//	shortcut   offers cheaper ways to store state, which only an empty operator can start
+//	shortcut   offers cheaper ways to store state; an operator can adopt one only while its
+//	           state is empty
 //	netting    chooses the sinks that write only the last change of a key in each checkpoint
 //	lower      lays the graph out over subtasks, as the plan of package physical
 //	blueprint  describes the graph for checkpoints, with the expression trees of package steps
 //	migrate    compares a stored blueprint with the new one; package released converts old ones
 //
-// Packages kept and reach serve rebuilds and rollbacks. Package views describes outputs for HTTP
-// reads. docs/internals/compiler.md has the rules for changing the compiler.
+// Two packages serve rebuilds and rollbacks: "kept" separates the queries that are not replayed,
+// and "reach" finds the results that depend on input that is missing from the replay. Package views
+// describes outputs for HTTP reads. docs/internals/compiler.md has the rules for changing the
+// compiler.
 //
 // # Terms for a pipeline
 //
@@ -41,7 +44,7 @@
 //	accumulator  The stored value of one aggregate function for one key.
 //	shortcut     An optimization that changes what an operator stores; see dag/shortcuts.go.
 //	star         Several foreign-key joins of one table, which store its rows only once. Without
-//	             that shortcut, they are a chain; see runtime/star.
+//	             that shortcut, each join stores them again (a chain); see runtime/star.
 //	meaning      An expression in terms of source fields, such as "n > 1 where n = a + b".
 //	key form     The version of the rules that turn a key into bytes; see dag/key_rules.go.
 //	last_row     The verb that gives a table a new key. If several rows get the same key, as two
@@ -55,7 +58,8 @@
 // # Kinds of joins
 //
 // Here orders and refunds are streams, and shops and cities are tables with the key id. The last
-// column has the flag of verb.TwoInputs by which the compiler recognizes the kind.
+// column has the flag of verb.TwoInputs by which the compiler recognizes the kind, if the kind has
+// one.
 //
 //	lookup       orders JOIN shops FOR SYSTEM_TIME AS OF PROCTIME() ON shop = id    AwaitsTable
 //	as-of        orders JOIN shops FOR SYSTEM_TIME AS OF ts ON shop = id
@@ -83,7 +87,7 @@
 //	Arrival          The verb does not wait for the watermark: order: arrival.
 //	ReportsLate      A record can be too late for the verb: a window.
 //	Async            The verb waits for replies in the background: a call to a service.
-//	KeyMeans         The verb makes its own keys, which this text describes: merge.
+//	KeyMeans         A text that describes the keys, if the verb makes its own: merge.
 //	LatestWins       The latest row of each key is the result: last_row.
 //	UniqueKey        With LatestWins, no two rows get the same key, so their order is irrelevant.
 //	StoresResults    The verb computes a result once for each row of a table, and stores it.
@@ -97,7 +101,8 @@
 //
 //	due time     The time by which steps sort a record. It is the event time, or later if the
 //	             record was behind the watermark of its partition.
-//	origin       The tie-breaker between equal due times: source, partition and offset at first.
+//	origin       The tie-breaker between equal due times. For an input record, it is the source,
+//	             partition and offset. The origin of a result contains that of its cause.
 //	stamp        A due time and an origin, attached to a record.
 //	clock        Where the times of a source come from: a field, or the Kafka timestamp.
 //	on arrival   Without waiting for the watermark.
@@ -108,8 +113,8 @@
 //
 // # Terms for an edit
 //
-//	edit              A restart with a changed pipeline. In the code, before and now are the
-//	                  stored and the new blueprint, and was and is are steps of those.
+//	edit              A restart with a changed pipeline. The variables "before" and "now" are the
+//	                  stored and the new blueprint, and "was" and "is" are steps of those.
 //	blueprint         The description of a pipeline in a checkpoint, also called the stored plan.
 //	entry             One key and value in the stored state of a step.
 //	transition        What an edit does to one step. The step continues if it keeps its state.
@@ -134,7 +139,8 @@
 // The SQL front end embeds expressions in a pipeline as sql("..."), where each field states its
 // type: sql("price::BIGINT > 100"). GROUP BY shop, day becomes the key ROW(shop, day), and later
 // steps read its parts as KEY(1) and KEY(2). KEY_OBJECT('id', x) makes the key {"id":7} for a sink.
-// In the tree of an expression, KEY has the op expr.Part, which reads a part of the record.
+// In the tree of an expression, KEY is a node whose Op is expr.Part, which stands for a part of the
+// Kafka record, such as its key.
 //
 // # Examples
 //

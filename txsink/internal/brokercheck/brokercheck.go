@@ -126,8 +126,8 @@ func (p *checker) unread(what string, err error) {
 	}
 }
 
-// unreadSettings warns that the settings of a topic could not be checked, unless err is nil. It
-// names the missing ACL once for all topics.
+// unreadSettings warns that the settings of a topic could not be checked, unless err is nil. If an
+// ACL is missing, it gives one warning with the remedy, instead of the error of each topic.
 func (p *checker) unreadSettings(what string, err error) {
 	if errors.Is(err, kafka.ErrTopicDenied) {
 		p.warn("%s not checked: %s; grant this user the DescribeConfigs ACL on the job's topics",

@@ -15,8 +15,8 @@ import (
 
 // checkBrokers checks every broker, because any of them may become a coordinator or a leader. It
 // reports false if a broker is refused because it does not verify transactional writes. If no
-// broker responds, it records an error and reports true, because nothing is known against the
-// cluster.
+// broker responds, none is refused, so the result is true. But checkBrokers then records an error,
+// so that Check fails.
 func (p *checker) checkBrokers(ctx context.Context) bool {
 	var (
 		found    findings
@@ -31,7 +31,8 @@ func (p *checker) checkBrokers(ctx context.Context) bool {
 		}
 		answered = true
 	}
-	if !answered && lastErr != nil { // an old cluster must not pass because it was restarting
+	// With only a warning here, a cluster that is too old would pass the check while it restarts.
+	if !answered && lastErr != nil {
 		p.unanswered(lastErr)
 		return true
 	}
@@ -59,6 +60,7 @@ func (p *checker) checkBroker(ctx context.Context, id int32, found *findings) er
 		return err
 	}
 	name := strconv.Itoa(int(id))
+	// A development cluster is a single local broker, which cannot follow advice on replication.
 	if release.MetadataLevel == metadataLevel43 && !kafka.IsDevelopment(p.cluster.Brokers()) {
 		found.add(name, false,
 			"Kafka 4.3 may end a transaction without its marker in a partition that has no leader (KAFKA-20734); "+
@@ -89,7 +91,8 @@ func (p *checker) checkVerification(broker string, v kafka.Verification, setting
 	switch {
 	case setting == "false":
 		cause, fix = VerificationSetting+" is false", "set it to true"
-	case setting == "true", v == kafka.VerificationSupported: // the setting came with KIP-890
+	// Only a broker that implements KIP-890 has the setting, so "true" is proof enough.
+	case setting == "true", v == kafka.VerificationSupported:
 		return
 	case v == kafka.VerificationAbsent:
 		cause, fix = "Apache Kafka before 3.6 does not verify transactional writes (KIP-890)",

@@ -38,9 +38,9 @@ func stepChanges(w io.Writer, changes []topology.Change) error {
 // undecided is the fate of a step whose state depends on the loss of another.
 const undecided = "-"
 
-// listed returns the changes without the warnings. A collateral loss is that of a step which loses
-// its state only because a table that it reads does. It is shown as undecided until the user has
-// accepted the other losses.
+// listed returns the changes without the warnings. A step has a collateral loss if it could keep its
+// state, but reads a table that loses its state because of another reader. While the list also has
+// a loss that is not collateral, the user may still avoid both, so the step is shown as undecided.
 func listed(changes []topology.Change) (list []topology.Change) {
 	hasCause := slices.ContainsFunc(changes, func(c topology.Change) bool { return c.Loses && !c.Collateral })
 	for _, c := range changes {
@@ -55,8 +55,7 @@ func listed(changes []topology.Change) (list []topology.Change) {
 	return list
 }
 
-// fate returns the fate of a change, in red if the start needs a flag for it and otherwise in
-// green.
+// fate returns the fate of a change, in red if needsFlag is true of it and otherwise in green.
 func fate(s Screen, c topology.Change) string {
 	if needsFlag(c) {
 		return s.Paint(Red, string(c.Fate))
@@ -64,8 +63,9 @@ func fate(s Screen, c topology.Change) string {
 	return s.Paint(Green, string(c.Fate))
 }
 
-// needsFlag reports whether a start needs the user's consent to a change: to lost state, or to
-// nulls in stored rows.
+// needsFlag reports whether the job refuses to start with a change unless the user accepts it with
+// a command-line flag. That is so if state is lost, or if the pipeline reads a field that the stored
+// rows lack, and would get nulls for it.
 func needsFlag(c topology.Change) bool { return c.Loses || c.Nulls }
 
 // viewChanges prints a line for each view or table of a script that changes.

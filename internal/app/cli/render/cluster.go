@@ -46,8 +46,8 @@ func leaderText(sc Screen, c admin.Cluster) string {
 	return c.Leader
 }
 
-// votes counts the voters, and those among them that respond. known is false if the second count is
-// incomplete, which it is unless c came from the leader.
+// votes counts the voters, and those among them that respond. Only the leader knows which members
+// respond. If c came from another instance, answering is incomplete, and known is false.
 func votes(c admin.Cluster) (voters, answering int, known bool) {
 	known = true
 	for _, s := range c.Servers {

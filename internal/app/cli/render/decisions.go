@@ -10,8 +10,9 @@ import (
 	"github.com/weirstream/weir/sidecar/upgrade"
 )
 
-// decisions prints what a rebuild does to each output, and why. It leaves out the reason for an
-// output that loses history, because the list of risks has that reason.
+// decisions prints what a rebuild does to each output, and why. An output loses history
+// (checkpoint.Lossy) if it is computed from only the input that Kafka still has. The reason for that
+// is left out here, because the command also prints it among the risks of the rebuild.
 func decisions(w io.Writer, r *upgrade.Rebuild) error {
 	rows, notes := [][]string{{"OUTPUT TOPIC", "RESULTS"}}, ""
 	for _, d := range r.Decisions {

@@ -15,7 +15,7 @@ func scheduleText(sc Screen, p *jobstatus.SavepointSchedule) string {
 	text := fmt.Sprintf("every %v to %s", duration.Format(seconds(p.IntervalSeconds)), p.Store)
 	if p.Newest != "" {
 		text += fmt.Sprintf(", newest %s, %v old", p.Newest, duration.Format(seconds(p.AgeSeconds)))
-	} else if p.Active {
+	} else if p.Active { // only the coordinator knows the newest savepoint
 		text += ", none yet"
 	}
 	if p.Creating != "" {

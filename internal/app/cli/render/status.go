@@ -20,7 +20,8 @@ import (
 // This file writes the full status of weir status --verbose. The short status, which is in
 // summary.go, shares several of its lines and tables.
 
-// Status writes all that is known of a job. before is an earlier status for rates, or nil.
+// Status writes all that is known of a job. before is an earlier status, from which Status computes
+// the records per second. It may be nil.
 func Status(w io.Writer, sc Screen, s jobstatus.Status, before *jobstatus.Status) error {
 	var b strings.Builder
 	line := lines(&b)
@@ -58,7 +59,8 @@ func Status(w io.Writer, sc Screen, s jobstatus.Status, before *jobstatus.Status
 	return err
 }
 
-// backlog writes the numbers of records that have left Kafka and are not processed yet.
+// backlog writes the numbers of records that the job has fetched but not processed yet. The
+// consumer lag does not include them.
 func backlog(line func(name, format string, args ...any), s jobstatus.Status) {
 	if n := s.Waiting(); n > 0 {
 		line("waiting", "%s fetched and not processed, in addition to the lag", humanize.Comma(n))
@@ -73,8 +75,8 @@ func backlog(line func(name, format string, args ...any), s jobstatus.Status) {
 
 // problems writes a line for everything that may need attention: failures, warnings, unavailable
 // services, waiting watermarks, notices about records, input that retention threatens, and
-// instances that are excluded, stopping or preloading state. A past warning needs no action, so it
-// is shown as a note.
+// instances that are excluded, stopping or preloading state. A warning that is also in
+// s.PastWarnings needs no action any more, so it is shown as a note.
 func problems(line func(name, format string, args ...any), sc Screen, s jobstatus.Status) {
 	for _, f := range s.Failures {
 		line("failure", "%s ago, attempt %d, %s: %s", age(s, f.Time), f.Attempt, f.Cause, f.Error)

@@ -13,8 +13,8 @@ import (
 
 // Summary writes the short status: the verdict on a job, whatever needs attention, and what the job
 // has read and written. The verdict says whether the job is healthy, and why not; see
-// jobstatus.VerdictOf. Summary fits a healthy job on one screen. before is an earlier status for
-// rates, or nil.
+// jobstatus.VerdictOf. Summary fits a healthy job on one screen. before is an earlier status, from
+// which Summary computes the rates per second. It may be nil.
 func Summary(w io.Writer, sc Screen, s jobstatus.Status, before *jobstatus.Status) error {
 	var head, details strings.Builder
 	line := lines(&head)
@@ -28,8 +28,8 @@ func Summary(w io.Writer, sc Screen, s jobstatus.Status, before *jobstatus.Statu
 	backlog(line, s)
 	throttles(line, s)
 	s.Failures = recentFailures(s)
-	// A routine risk concerns a savepoint that Weir took by itself, and that is expected to outlive
-	// its input.
+	// An input risk says that Kafka's retention threatens records that a restore would need. That is
+	// routine for a savepoint that Weir took by itself, so the short status omits such risks.
 	s.Inputs = slices.DeleteFunc(slices.Clone(s.Inputs), func(r jobstatus.InputRisk) bool { return r.Routine })
 	problems(line, sc, s)
 
@@ -94,8 +94,9 @@ func throttles(line func(name, format string, args ...any), s jobstatus.Status) 
 }
 
 // committedText describes the last committed checkpoint. A job skips checkpoints while it has no
-// input, and sets IdleAt then. The text says so, to explain an old checkpoint. It does not if a new
-// checkpoint is in progress, or if there is input that is held up, as by an open transaction.
+// input, and sets IdleAt then. The text then adds "no input since then", to explain why the
+// checkpoint is old. That would be wrong, and is left out, if a new checkpoint is in progress or if
+// input is waiting, for example behind an open transaction.
 func committedText(s jobstatus.Status) string {
 	switch c := s.Checkpoints.Committed; {
 	case c == nil && (s.State == jobstatus.Running || s.State == jobstatus.Draining):

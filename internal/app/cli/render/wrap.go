@@ -6,8 +6,9 @@ import (
 	"unicode/utf8"
 )
 
-// Paragraphs fills the lines of a text up to width. An indented line is treated as in Columns, and a
-// sentence that begins a line with a flag keeps its line break.
+// Paragraphs joins the lines of each paragraph of text, and wraps them again at width. An indented
+// line is not joined, and is wrapped as in Columns. A line that starts with a flag such as --json
+// is not joined to a finished sentence before it.
 func Paragraphs(text string, width int) string {
 	var lines []string
 	for line := range strings.SplitSeq(strings.TrimSpace(text), "\n") {
@@ -31,14 +32,15 @@ func continuesProse(before, line string) bool {
 // firstColumn matches an indentation, and a term that two or more spaces set off from its description.
 var firstColumn = regexp.MustCompile(`^( +\S.*?  +|\s*)`)
 
-// Columns wraps each line of a list at width. A description continues below its own beginning. The
-// result is empty for a blank text.
+// Columns wraps each line of a list at width. If a line has a term and its description, the
+// continuation lines are indented to where the description starts. The result is empty for a blank
+// text.
 func Columns(text string, width int) (wrapped string) {
 	for line := range strings.Lines(strings.TrimRight(text, " \n")) {
 		line = strings.TrimSuffix(line, "\n")
 		head := firstColumn.FindString(line)
 		words := strings.Fields(line[len(head):])
-		if strings.HasPrefix(head, "\t") { // a shell command in the help of weir completion
+		if strings.HasPrefix(head, "\t") { // a shell command (weir completion), which wrapping would break
 			wrapped += line + "\n"
 			continue
 		}

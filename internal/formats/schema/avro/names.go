@@ -8,6 +8,9 @@ import (
 
 // This file tells which type a payload has, and whether two types with different names may be the
 // same one, as after a producer has renamed its record.
+//
+// The root of a message is its whole schema. Its field selected is the root too, or one branch if
+// the root is a union and that branch was chosen by name.
 
 // Aliases returns the other full names of the type.
 func (m *message) Aliases() []string { return m.selected.aliases }

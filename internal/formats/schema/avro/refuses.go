@@ -55,8 +55,9 @@ func describe(t *schema.Type) string {
 	return typeNames[t.Kind]
 }
 
-// checkNames reports the fields that no candidate has. If there are several candidates, only a
-// value can tell which one is meant.
+// checkNames adds a reason for each field of t that no candidate has. The candidates are the
+// alternatives of a type that could take t. If there are several, this is the only check, because
+// the encoder picks one of them for each value.
 func (r *reasons) checkNames(path string, candidates []*node, t *schema.Type) {
 	for _, f := range t.Fields {
 		if !slices.ContainsFunc(candidates, func(n *node) bool { return !n.isObject() || n.field(f.Name) != nil }) {
@@ -80,7 +81,8 @@ func (r *reasons) checkFields(path string, n *node, t *schema.Type) {
 // takes reports whether n, which is no union, takes values of the kind of t. The encoder checks
 // ranges and the content of strings.
 func takes(n *node, t *schema.Type) bool {
-	// An array takes a list. A map and a record each take both kinds of JSON object.
+	// The kinds from kindArray on are the containers. An array takes a list. A map and a record
+	// each take both kinds of JSON object.
 	if n.logical == logicalNone && n.kind >= kindArray {
 		return n.kind == kindArray && t.Kind == schema.List ||
 			n.kind != kindArray && (t.Kind == schema.Map || t.Kind == schema.Record)

@@ -45,7 +45,8 @@ const ZonedScale = 6
 
 // AppendZoned appends the JSON of a ZonedTimestamp in UTC with ZonedScale digits, so that the order
 // of the texts is that of the times. A time that needs more digits gets 9. Any other value, such as
-// "infinity", is appended unchanged. value may begin where dst ends.
+// "infinity", is appended unchanged. value may lie in the spare capacity of dst, directly after its
+// end, so a caller can convert a value in place.
 func AppendZoned(dst, value []byte) []byte {
 	const nanosPerUnit = 1000
 	s := scanTime(value)

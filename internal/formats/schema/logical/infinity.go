@@ -76,8 +76,9 @@ func AppendDateOrInfinity(dst []byte, days int32) []byte {
 	return AppendDate(dst, days)
 }
 
-// InfiniteDate returns Infinity or NegativeInfinity for a JSON value that stands for it in some
-// time.precision.mode, with or without a schema. It returns "" for any other value.
+// InfiniteDate returns Infinity or NegativeInfinity if value is the JSON that Debezium writes for
+// such a date. That JSON depends on the connector's setting time.precision.mode, and on whether a
+// schema is used. All forms are recognized. The result is "" for any other value.
 func InfiniteDate(value []byte) string {
 	switch string(value) {
 	case `"infinity"`, "-2147472692", "-622191234", `"-5877611-06-21Z"`, `"+292278994-08-16Z"`:

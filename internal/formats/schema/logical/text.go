@@ -103,7 +103,8 @@ func ParseBytes(dst, value []byte) ([]byte, error) {
 	return dst, Mismatch("a string in base64", value)
 }
 
-// uuidGroups are the bytes at which the groups of a UUID's text start, and its size.
+// uuidGroups has the offsets in a binary UUID at which the five groups of its text start. The last
+// element is the length of the UUID.
 var uuidGroups = [...]int{0, 4, 6, 8, 10, 16}
 
 // AppendUUID appends id as a string in lower case.

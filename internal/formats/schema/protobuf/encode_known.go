@@ -10,7 +10,9 @@ import (
 )
 
 // known appends the fields of a well-known message, such as a Timestamp or a wrapper, whose JSON is
-// not an object of its fields. limits applies only to decimals.
+// not an object of its fields. limits applies only to decimals. For a timestamp, duration, date or
+// time, the parse functions below return the integer fields (type ints) in the order of their field
+// numbers.
 func (e *encoder) known(dst []byte, p *plan, limits digits, value []byte, depth int) ([]byte, error) {
 	var n ints
 	var err error
@@ -39,6 +41,7 @@ func (e *encoder) known(dst []byte, p *plan, limits digits, value []byte, depth 
 	return dst, err
 }
 
+// appendIntField appends a varint field. It omits 0, which is what an absent field reads as.
 func appendIntField(dst []byte, number protowire.Number, v int64) []byte {
 	if v == 0 {
 		return dst
@@ -127,7 +130,8 @@ func cutInts(text []byte, pattern string) (n ints, rest []byte, ok bool) {
 	return n, text[len(pattern):], true
 }
 
-// unscaled leaves the unscaled form of a decimal in e.scratch, and returns its scale.
+// unscaled leaves the unscaled form of a decimal in e.scratch, and returns its scale. That form is
+// the digits without the point, as a big-endian integer: 1.25 is 125 with the scale 2.
 func (e *encoder) unscaled(value []byte, limits digits) (scale int, err error) {
 	scale = limits.scale
 	if scale == anyScale {
@@ -159,7 +163,8 @@ func (e *encoder) decimal(dst []byte, s shape, limits digits, value []byte) ([]b
 	if s == textDecimalShape {
 		return protowire.AppendBytes(dst, text), nil
 	}
-	// Java's reader rounds to the precision, so it must be the number of digits of this value.
+	// Confluent's Java deserializer rounds the value to the precision in field 2, so that field
+	// must be the number of digits of this value.
 	_, fraction, _ := bytes.Cut(text, []byte("."))
 	significant := bytes.TrimLeft(text, "-0.")
 	precision := max(len(significant)-bytes.Count(significant, []byte(".")), 1)
@@ -197,7 +202,8 @@ func (e *encoder) survivesDouble(value []byte) bool {
 		return false
 	}
 	e.text = logical.AppendFloat(e.text[:0], f, 64)
-	// The nearest double is within a factor of two, or zero. Equal digits thus mean equal values.
+	// The exponents need no comparison. Rounding to a double gives zero or changes a number by at
+	// most a factor of two, while equal digits with another exponent would differ tenfold or more.
 	e.scratch = appendSignificant(e.scratch[:0], e.text)
 	e.text = appendSignificant(e.text[:0], value)
 	return bytes.Equal(e.scratch, e.text)

@@ -21,7 +21,8 @@ const (
 	// maxPlannedFields bounds the plans of one decoder. A writer and a reader can pair each of their
 	// messages with each of the other's.
 	maxPlannedFields = 1 << 19
-	// denseNumbers is the first field number that is looked up in a map.
+	// denseNumbers divides the field numbers: lower ones are looked up in the slice plan.dense, and
+	// the others in the map plan.sparse.
 	denseNumbers = 256
 )
 
@@ -31,7 +32,8 @@ type plan struct {
 	shape shape
 	// fields are in the order of the JSON members. Hidden fields come last.
 	fields []field
-	// slots is the number of fields and oneofs.
+	// slots is the length of the scratch array in which a decoder or an encoder notes what one
+	// message holds. The array has one element, a slot, for each field and then for each oneof.
 	slots int
 	// dense and sparse give 1 + the index in fields for a field number, or 0.
 	dense  []int32
@@ -55,13 +57,15 @@ type field struct {
 	// number is 0 if only the reader has the field.
 	number protowire.Number
 	wire   protowire.Type
-	// kind is the writer's kind. form is the kind whose JSON form the values take.
+	// kind is the writer's kind, which says how to read the bytes. form is the kind as which a
+	// value is written in JSON. They differ if the reader has changed the type, as from string to
+	// bytes.
 	kind, form protoreflect.Kind
 	// oneof is the slot of the field's oneof, or 0.
 	oneof int
 
-	// list is true if the JSON is an array, which follows the reader. The others describe the
-	// writer's field.
+	// list is true if the reader declares the field as a list, which makes the JSON an array. The
+	// other flags describe the writer's field.
 	list, isMap, packed, required, presence bool
 	// hidden is true for a member of a oneof that the job does not read. It is scanned but not
 	// written, because its occurrence clears an earlier member of the oneof.
@@ -293,7 +297,8 @@ func (c *planner) enum(enums enumPair) *enum {
 		c.fields += d.Values().Len()
 		for v := range each(d.Values()) {
 			name, number := string(v.Name()), int64(v.Number())
-			// A name that the reader gives to another number would pass for that value.
+			// If the reader has this name for another number, the writer's number gets no name from
+			// here. Otherwise the job would mistake it for the reader's value of that name.
 			if _, taken := e.numbers[name]; taken {
 				continue
 			}

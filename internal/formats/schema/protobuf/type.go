@@ -27,8 +27,8 @@ func typeOf(m protoreflect.MessageDescriptor) *schema.Type {
 	return b.message(m, digits{scale: anyScale}, 0)
 }
 
-// message returns the type of m by its shape. limits applies if m is a decimal. depth is the number
-// of objects and arrays around m. A google.protobuf.Value is Any.
+// message returns the type of m by its shape; shape.go describes each shape. limits applies if m is
+// a decimal. depth is the number of objects and arrays around m. A google.protobuf.Value is Any.
 func (b *typer) message(m protoreflect.MessageDescriptor, limits digits, depth int) *schema.Type {
 	switch shapeOf(m) {
 	case recordShape:
@@ -51,8 +51,9 @@ func (b *typer) message(m protoreflect.MessageDescriptor, limits digits, depth i
 	return &schema.Type{Kind: schema.Any, Nullable: true}
 }
 
-// record returns the type of a message that is an object. A type is a finite tree, so a message that
-// contains itself is Any at the point of recursion. So is one beyond the limits of size and depth.
+// record returns the type of a message that is an object. A type is a finite tree, so a message
+// that contains itself is Any at the point of recursion. A message beyond maxTypeFields or
+// schema.MaxDepth is Any too.
 func (b *typer) record(m protoreflect.MessageDescriptor, depth int) *schema.Type {
 	if b.open[m.FullName()] || b.fields > maxTypeFields || depth >= schema.MaxDepth {
 		return &schema.Type{Kind: schema.Any}

@@ -1,7 +1,8 @@
 package serde
 
-// Writers disagree on two details of the wire format, and a record does not tell its writer. A reader
-// follows Confluent's Java client, and warns once for each schema if a record has another reading.
+// Client libraries disagree on two details of the wire format, and a record does not show which
+// library has produced it. A Reader decodes as Confluent's Java client does. It warns, once for each
+// schema, if a record would mean something else had another library produced it.
 
 import (
 	"github.com/weirstream/weir/internal/formats/schema"
@@ -32,8 +33,9 @@ func (r *Reader) warnOfOtherCount(k *knownSchema, indexes []int, read schema.Mes
 	}
 }
 
-// warnOfLength warns, once for each schema ID, of a payload of the Avro schema bytes that begins
-// with its own length. Such payloads are expected without a length; see barebytes.go.
+// warnOfLength warns, once for each schema ID, of a payload that begins with its own length although
+// its whole Avro schema is the type "bytes". Such a payload is expected to be the bare bytes, without
+// the length that Avro normally puts first; see barebytes.go.
 func (r *Reader) warnOfLength(id registry.ID) {
 	if r.removed.first(removedField{id: id}) {
 		r.log.Warn("a payload of the Avro schema bytes begins with its own length, "+

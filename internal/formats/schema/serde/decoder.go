@@ -12,7 +12,8 @@ import (
 // maxKeptIDs is the number of IDs beyond which a Decoder keeps only those of the current batch.
 const maxKeptIDs = 256
 
-// noNumber differs from every schema ID in a prefix.
+// noNumber is the value of Decoder.lastNumber if there is no last ID, or if that ID is a GUID and not
+// a number. It equals no number that a payload can begin with.
 const noNumber = -1
 
 var errNoSchema = errors.New("there is no schema for the record; set schema_registry.url")
@@ -24,8 +25,9 @@ type Decoder struct {
 	// fields and wake are the arguments of NewDecoder.
 	fields []string
 	wake   func()
-	// copiedTo identifies each message that sinks write these records with. Such a record may need
-	// to keep its original payload; see original.go.
+	// copiedTo identifies, by fingerprint, the messages (schemas) of the sinks that write these
+	// records. If a record has the same message as such a sink, and JSON cannot hold all its data,
+	// the record keeps its original payload for that sink; see original.go.
 	copiedTo []string
 
 	// fixed is the writer schema of all records if the reader looks up no IDs.
@@ -37,7 +39,7 @@ type Decoder struct {
 	last       *knownSchema
 	lastID     registry.ID
 	lastNumber int64
-	// batch counts the calls of Ready, and lastReady is the last one that returned true.
+	// batch counts the calls of Ready, and lastReady is the number of the last call that returned true.
 	batch, lastReady uint64
 	// indexes is a reused buffer for the message indexes of a record.
 	indexes []int
@@ -167,9 +169,9 @@ func (d *Decoder) forgetEarlierBatches() {
 	}
 }
 
-// Decode appends the key or the value of r, which is not nil, to dst as JSON. r must be one of the
-// records for which the last call of Ready returned true. Any error other than [ErrSkipped] is
-// a record error.
+// Decode appends the key or the value of r to dst as JSON. That key or value must not be nil, and r
+// must be one of the records for which the last call of Ready returned true. Any error other than
+// [ErrSkipped] means that this record is invalid.
 func (d *Decoder) Decode(dst []byte, r *record.Record) ([]byte, error) {
 	if data := d.data(r); len(r.Headers) == 0 && d.hasLastPrefix(data) {
 		if m, payload := d.last.usual(data[numberSize:]); m != nil {
@@ -185,7 +187,8 @@ func (d *Decoder) Decode(dst []byte, r *record.Record) ([]byte, error) {
 
 // usual returns the decoder and the payload if b, the bytes after the schema ID, selects the
 // schema's first message. It returns nil if b has another message or the decoder does not exist
-// yet.
+// yet. Avro and JSON have one message and no message indexes, so all of b is the payload. Protobuf
+// selects its first message with a single zero byte.
 func (k *knownSchema) usual(b []byte) (*messageDecoder, []byte) {
 	switch {
 	case k.first == nil || k.first.indexes == nil:

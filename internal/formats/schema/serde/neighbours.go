@@ -1,7 +1,8 @@
 package serde
 
 // The functions in this file find the files that a schema file refers to. They ignore syntax errors
-// and unknown names, which the parser of the format reports with their place.
+// and unknown names, which the parser of the format reports with their place. In each
+// registry.Reference that they return, Subject is the path of the file.
 
 import (
 	"encoding/json"
@@ -22,7 +23,8 @@ import (
 // protobufReferences returns the files that a .proto file imports. It searches the directory of the
 // root file, and one more directory above it for each part of the root's package name. For the
 // package shop.v1 in protos/shop/v1, the search thus ends at protos. Imports below google/ and
-// confluent/ need no file, because package protobuf has the standard ones built in.
+// confluent/ need no file, because package protobuf has the standard ones built in. If such an
+// import does have a file, the file is returned, except below google/protobuf/.
 func (l *fileLoader) protobufReferences(path, text string) ([]registry.Reference, error) {
 	scanned, _ := fastscan.Scan(path, strings.NewReader(text))
 	if l.importDirs == nil {
@@ -94,8 +96,8 @@ func collectRefs(node any, refs, ids map[string]bool) {
 	}
 }
 
-// avroReferences finds the types that text uses without defining them in the .avsc files beside the
-// root file.
+// avroReferences returns a reference for each type that text uses but does not define. It looks for
+// the definitions in the .avsc files beside the root file.
 func (l *fileLoader) avroReferences(path, text string) []registry.Reference {
 	names := scanAvro(text)
 	var refs []registry.Reference

@@ -22,7 +22,7 @@ type Reader struct {
 	// types are the messages, with the branches in place of an Avro union. Without types, the reader
 	// accepts every record.
 	types []schema.Message
-	// schemas hold the messages.
+	// schemas are the parsed schemas that define those messages.
 	schemas []schema.Schema
 	// writers looks up the schema IDs of records. It is nil if there is no registry or no schema ID.
 	// The writer schema is then schemas[0].
@@ -35,6 +35,7 @@ type Reader struct {
 // Reader loads the reader schemas of a source. Its error is an [*OptionError], or one for which
 // [registry.Unavailable] is true. It does not retry.
 func (c *Catalog) Reader(ctx context.Context, o Options) (*Reader, error) {
+	// A topic of another Kafka cluster is loaded through that cluster's own catalog.
 	if cluster, bare := subscription.CutCluster(o.Topic); c.remotes[cluster] != nil {
 		o.Topic = bare
 		return c.remotes[cluster].Reader(ctx, o)
@@ -68,8 +69,8 @@ func (c *Catalog) Reader(ctx context.Context, o Options) (*Reader, error) {
 	return r, nil
 }
 
-// OpenReader returns a reader that decodes each record as it was written. It does no I/O and needs
-// a registry. Its Type is nil.
+// OpenReader returns a reader that has no reader schemas, and decodes each record with its writer
+// schema alone. It needs a registry for that. OpenReader does no I/O, and the reader's Type is nil.
 func (c *Catalog) OpenReader(o Options) *Reader {
 	r := &Reader{options: o, log: c.log, framed: o.framing(c.registry != nil) != NoFraming}
 	if r.framed && c.registry != nil {
@@ -87,7 +88,8 @@ const missingSubjectFixes = "register the schema or start the producer first, " 
 	"or set file to a local copy of the schema"
 
 // loadFile takes the event types from the local schema. If IDs are looked up, it also notes the
-// subjects of those types, by which lookup.go recognizes the right registry.
+// subjects of those types. lookup.go uses them to tell an unknown schema ID from a registry that is
+// the wrong one or has lost its data.
 func (r *Reader) loadFile() error {
 	local, err := loadFile(r.options)
 	if err != nil {
@@ -178,7 +180,8 @@ func (r *Reader) loadSubject(ctx context.Context, c *Catalog) error {
 }
 
 // chosenVersion fetches the version of a subject that the options name. It also offers the version
-// as the landmark by which later lookups recognize the registry; see lookup.go.
+// as a landmark: a schema that the registry is known to have had. If the registry later lacks it, it
+// has lost its data, and its "not found" for a record's ID is not trusted; see lookup.go.
 func (r *Reader) chosenVersion(ctx context.Context, c *Catalog, subject string) (registered, error) {
 	v, err := c.chosenVersion(ctx, r.options, subject, missingSubjectFixes)
 	if err == nil && r.writers != nil {

@@ -39,7 +39,8 @@ func (f *removedFields) loaded(e registry.Entry) {
 }
 
 // mayBeNewer reports whether the schema of id may be newer than the reader's. A registry gives out
-// ascending numbers. GUIDs and local files have no order.
+// ascending numbers, so those can be compared. GUIDs have no order, so any that the reader has not
+// loaded may be newer. So may any ID if the reader's schema is a local file, which has no ID.
 func (f *removedFields) mayBeNewer(id registry.ID) bool {
 	if id.IsGUID {
 		return !slices.Contains(f.guids, id)

@@ -5,8 +5,8 @@ package serde
 
 import "github.com/weirstream/weir/internal/formats/schema"
 
-// SubjectOf returns the subject of the record with the given full name. Only the record strategies
-// need the name.
+// SubjectOf returns the subject of the record with the given full name. The name is needed only by
+// the strategies that name subjects after records, and not after the topic alone.
 func (o Options) SubjectOf(record string) (string, error) { return o.subject(record) }
 
 // Records returns the full name of each event type. A name is empty if its type has none.
@@ -43,7 +43,8 @@ func (w *Writer) Reader() *Reader {
 	return r
 }
 
-// Text returns the text of a derived or registered schema. It is empty for a file without framing.
+// Text returns the text of a derived or registered schema. It is empty if the schema is a local file
+// and records carry no schema ID, because the registry is then not used.
 func (w *Writer) Text() string {
 	if w.draft != nil {
 		return w.draft.root.Text

@@ -17,7 +17,7 @@ type Writer struct {
 	catalog *Catalog
 	options Options
 	framing string
-	// message is part of schema.
+	// message is the type that the sink writes. It is one of the messages that schema defines.
 	message schema.Message
 	schema  schema.Schema
 	// subject is empty if the registry is not used: the schema is local, and records carry no ID.
@@ -151,6 +151,7 @@ func (w *Writer) derive(ctx context.Context, name string, t *schema.Type) error 
 	if err != nil && !errors.Is(err, registry.ErrNotFound) {
 		return err
 	}
+	// With KeepsUnits, a timestamp must not get a finer unit than it has in the latest version.
 	if earlier := Counterpart(latest.schema, name); earlier != nil && w.options.KeepsUnits && f.name == Avro {
 		t = withUnitsOf(earlier.Type(), t)
 	}
@@ -167,8 +168,9 @@ func (w *Writer) derive(ctx context.Context, name string, t *schema.Type) error 
 	return w.propose(ctx, &draft{root: s})
 }
 
-// withUnitsOf returns t with at most the digits of earlier in each timestamp. Registries do not compare
-// units, so a reader with the earlier schema would take microseconds for milliseconds.
+// withUnitsOf returns t with the precision of each timestamp limited to that of the same field in
+// earlier. A registry would accept a change from milliseconds to microseconds as compatible, and a
+// consumer with the earlier schema would then read the microseconds as milliseconds.
 func withUnitsOf(earlier, t *schema.Type) *schema.Type {
 	if earlier == nil || t == nil || t.Kind != earlier.Kind {
 		return t
@@ -187,8 +189,9 @@ func withUnitsOf(earlier, t *schema.Type) *schema.Type {
 
 // findDerived searches the subject for a schema that was derived from t, and reports whether it
 // found one and made it the writer's. A derived schema depends on the version before it, for example
-// in its Protobuf field numbers. A pipeline that was rolled back would therefore not get its old
-// text from the latest version, so findDerived derives from each version in turn.
+// in its Protobuf field numbers. After a rollback of the pipeline, deriving from the latest version
+// could therefore give another schema than the pipeline had before. To find its old schema,
+// findDerived derives from each version in turn, and asks the registry for the result.
 func (w *Writer) findDerived(ctx context.Context, f format, name string, t *schema.Type) (bool, error) {
 	for v, err := range w.catalog.history(ctx, f.name, w.subject) {
 		if err != nil {

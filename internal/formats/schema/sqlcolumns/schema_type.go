@@ -13,7 +13,8 @@ var schemaKinds = map[types.Kind]schema.Kind{
 	types.Array: schema.List, types.Map: schema.Map, types.Struct: schema.Record,
 }
 
-// SchemaType returns the type of a schema that holds values of a SQL type. Its fields are optional.
+// SchemaType returns the schema type that can hold the values of the SQL type t. A ROW becomes a
+// record in which every field is nullable.
 func SchemaType(t types.Type) *schema.Type {
 	result := &schema.Type{Kind: schemaKinds[t.Kind]}
 	switch t.Kind {

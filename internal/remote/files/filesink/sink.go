@@ -34,9 +34,11 @@ type Options struct {
 	Logger     *slog.Logger
 	// Notes has the ID of the directory that the job has written to; see identity.go.
 	Notes Notes
-	// Periods returns the layouts that the records of a topic were produced with, the oldest first.
+	// Periods returns the ranges of a topic whose records were produced under one layout each, the
+	// oldest first. An edit of the pipeline that changes the layout begins a new period.
 	Periods func(ctx context.Context, topic string) ([]files.Period, error)
-	// AcceptLoss lets the first Resume take another store than the one in Notes.
+	// AcceptLoss lets the first Resume continue although the store's ID differs from the one in
+	// Notes, as after the directory was deleted or replaced.
 	AcceptLoss bool
 }
 

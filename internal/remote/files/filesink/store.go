@@ -16,14 +16,14 @@ const minSilence = time.Minute
 // goroutines and processes use it at once. A call that has failed may still take effect.
 type store interface {
 	// Create makes a whole, durable file. It returns fs.ErrExist if the name has other content. If the
-	// name has the same content, it returns either that or nil.
+	// name has the same content, it returns either fs.ErrExist or nil.
 	Create(ctx context.Context, name string, content io.ReaderAt, size int64) error
 	// Open reads a durable file, or returns fs.ErrNotExist.
 	Open(ctx context.Context, name string) (io.ReadCloser, error)
 	// List returns the first files at any depth below dir, at most limit, sorted and without dir.
 	List(ctx context.Context, dir string, limit int) ([]string, error)
-	// Move makes a file appear whole under the name to, before it loses the name from. It succeeds if
-	// from does not exist.
+	// Move renames a file. The old name is removed only once the whole file exists under the new one.
+	// Move succeeds if the old name does not exist, because another writer may have moved the file.
 	Move(ctx context.Context, from, to string) error
 	// Remove succeeds if the file does not exist.
 	Remove(ctx context.Context, name string) error

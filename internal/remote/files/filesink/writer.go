@@ -11,7 +11,10 @@ import (
 
 // A writer collects the records of its partition in a spool on the local disk. When the spool is
 // large or old enough, it rolls: it turns the spool into files and commits them. Only then does the
-// cursor pass those records.
+// cursor, the position before which all records are durable, pass those records.
+//
+// The spool buffers records in memory, and to spill is to move those buffers to its file. A success
+// file is an empty marker that tells batch jobs that they may read a directory (files.success).
 
 // idleCommit is the time after which a writer without any spooled record commits its offset. The
 // offset still advances over transaction markers and tombstones. Without such a commit, Kafka's
@@ -21,7 +24,8 @@ const idleCommit = 10 * time.Minute
 // writer writes the files of one Kafka partition.
 type writer struct {
 	sink *Sink
-	// routers has one router for each layout of period, which is that of the last record.
+	// period is the range of the topic that has the last record; see Options.Periods. routers has
+	// one router for each layout that the records of that range may get.
 	period  *period
 	routers []router
 	log     commitLog
@@ -98,8 +102,8 @@ func (w *writer) Write(_, requests context.Context, b destination.Batch) (done d
 		if cause == nil {
 			continue
 		}
-		// A refused record blocks the partition. An error means that nothing was taken, so it is
-		// returned only once the record is the first of a batch.
+		// A refused record blocks the partition. Write may return an error only if it has taken no
+		// record. So it first returns the records before this one, and fails at the next call.
 		if !w.sink.Target.Reject {
 			if done.Taken == 0 {
 				return done, w.refuse(requests, cause)
@@ -160,7 +164,9 @@ func (w *writer) take(r *record.Record, undecodable error) error {
 func (w *writer) add(dir []byte, columns *layout, offset int64, object []byte) {
 	if w.empty() {
 		w.due = w.sink.now().Add(w.sink.Target.RollEvery)
-		w.durable.Offset = offset // after an accepted loss, the stored offset may be higher
+		// This can move the cursor back: after --accept-loss, the topic may be read from an offset
+		// below the stored one.
+		w.durable.Offset = offset
 	}
 	w.spool.add(dir, columns, offset, object)
 }
@@ -221,5 +227,7 @@ func (w *writer) roll(ctx context.Context) error {
 	if err := w.publish(ctx, w.pending); err != nil {
 		return err
 	}
-	return w.checkStore(ctx, w.pending.Number) // publish takes a missing file for a published one
+	// publish assumes that a missing staged file was published by another writer. It would thus also
+	// succeed if the whole store had vanished, so the store is checked again.
+	return w.checkStore(ctx, w.pending.Number)
 }

@@ -18,8 +18,9 @@ const sampleRows, sampleKeys = 1024, 16
 
 // blame returns cause as a KeyError if the rows of some keys may be at fault, and unchanged for an
 // outage. failed are the inputs of the failed query, and keys is the size of the whole batch. For
-// several keys, a KeyError only makes the caller try fewer. For a single key it is final, so
-// another key must have returned a row.
+// several keys, a KeyError only makes the caller try fewer. For a single key, a KeyError is final:
+// the lookup of that key has failed. An outage must not have that effect, so blame first checks
+// that another key returns a row (isAtFault).
 func (c *conn) blame(ctx context.Context, s *statement, failed []input, keys int, cause error) error {
 	if len(failed) == 0 || !mayBeOfRow(cause) || keys == 1 && !c.isAtFault(ctx, s, failed[0]) {
 		return cause

@@ -82,7 +82,8 @@ func (c *catalog) comparedColumn(e *dblookup.Expr) (first column, ok bool) {
 	}
 
 	if e.Op == "LIKE" || e.Op == "ILIKE" {
-		return column{}, !first.nondeterministic // a pattern is of type text
+		// The pattern is of type text whatever the column's type, so no column is returned.
+		return column{}, !first.nondeterministic
 	}
 	return first, true
 }

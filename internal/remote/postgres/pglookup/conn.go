@@ -46,8 +46,9 @@ func (d Database) dial(ctx context.Context, o *dblookup.Options) (*pgconn.PgConn
 // Close implements dblookup.Conn.
 func (c *conn) Close() { pgdial.Close(c.pg) }
 
-// Find asks for each key with the first statement whose parameters can hold it. A key that none can
-// hold, such as an unknown label of an enum, has no rows.
+// Find returns the rows of each key. It uses the first of plan.statements for which the key's parts
+// and arguments are valid values of the parameters' types. A key that is invalid for all
+// statements, such as an unknown label of an enum, has no rows.
 func (c *conn) Find(ctx context.Context, keys []dblookup.Key) (_ []dblookup.Result, err error) {
 	if c.plan == nil || time.Since(c.plan.made) > planTime {
 		if c.plan, err = newPlan(ctx, c.pg, c.options); err != nil {
@@ -86,8 +87,9 @@ func (c *conn) Find(ctx context.Context, keys []dblookup.Key) (_ []dblookup.Resu
 }
 
 // queryValid returns the inputs that the server can parse, and their rows. One text that its type
-// cannot hold fails the whole query. After such an error, queryValid finds those inputs and repeats
-// the query without them. If all inputs are valid, the error had another cause and is returned.
+// cannot hold fails the whole query. After an error that may have this cause (mayBeOfKey),
+// queryValid finds those inputs and repeats the query without them. If all inputs are valid, the
+// error had another cause and is returned.
 func (c *conn) queryValid(ctx context.Context, s *statement, inputs []input) ([]input, [][]dblookup.Row, error) {
 	rows, cause := c.query(ctx, s, inputs)
 	if !mayBeOfKey(cause) {

@@ -26,7 +26,8 @@ const (
 	queryCanceled     = "57014"
 )
 
-// hasState reports whether err comes from the server, with a code or with a class of codes.
+// hasState reports whether err comes from the server, and its SQLSTATE begins with prefix. That is a
+// whole code, or the two characters of a class.
 func hasState(err error, prefix string) bool {
 	e, ok := errors.AsType[*pgconn.PgError](err)
 	return ok && strings.HasPrefix(e.Code, prefix)
@@ -49,7 +50,8 @@ func mayBeOfRow(err error) bool {
 	return slices.ContainsFunc(rowStates, func(class string) bool { return hasState(err, class) })
 }
 
-// describe adds the fix to an error of the server, and marks a message that may quote a key.
+// describe adds the fix to an error of the server, and marks its message as private (package redact)
+// if it may quote a key or other data.
 func describe(err error) error {
 	e, ok := errors.AsType[*pgconn.PgError](err)
 	if !ok {

@@ -13,7 +13,8 @@ import (
 // One query looks up many keys. It has a parameter for each part of the key, which is an array with
 // that part of every key. This file writes those arrays in PostgreSQL's text format.
 
-// parameter is an array with the part at index of each Key.
+// parameter describes one array parameter of a query. The array has key[index] for each
+// dblookup.Key of the batch, as the PostgreSQL type typeName.
 type parameter struct {
 	index    int
 	typeName string
@@ -43,9 +44,9 @@ func (s *statement) textsOf(key dblookup.Key) (texts [][]byte, ok bool) {
 
 var uuidText = regexp.MustCompile(`^\{?([[:xdigit:]]{4}-?){8}\}?$`)
 
-// inputText returns a part as the server reads it. It reports false for the common texts that the
-// type cannot hold, because one of them would fail the whole query, which is then bisected to find
-// it.
+// inputText returns a part as the server reads it. It reports false if it can tell that the part is
+// invalid for the type, as a malformed UUID is. One invalid part fails the whole query, and the
+// batch must then be bisected to find it. This check saves that work in the common cases.
 func inputText(part []byte, typeName string) (text []byte, ok bool) {
 	switch {
 	case part == nil:

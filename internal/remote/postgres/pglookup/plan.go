@@ -19,7 +19,8 @@ import (
 //
 // A condition may have arguments, which are values from the record that is looked up.
 
-// planTime is how long a plan is used. A new index, collation or label of an enum counts after it.
+// planTime is how long a plan is used. It is then made again, so that a new index, collation or
+// label of an enum takes effect.
 const planTime = time.Minute
 
 // plan has the statements for the table as it was at one time.
@@ -28,7 +29,8 @@ type plan struct {
 	// byKey compares only the key.
 	byKey *statement
 	// statements are tried in order: one with all accepted conditions, and one without those that
-	// have arguments. If the two are equal, it is listed once.
+	// have arguments. The second serves the keys with an argument that is invalid for its
+	// parameter's type. If the two are equal, the statement is listed once.
 	statements []*statement
 	// forms has the SQL that was chosen for each size of a batch.
 	forms map[batchSize]string
@@ -65,13 +67,16 @@ func newPlan(ctx context.Context, pg *pgconn.PgConn, o *dblookup.Options) (*plan
 }
 
 // form chooses between a join with all keys and a subquery for each key, and returns that SQL of s.
-// The subqueries can pay off only for a view or a foreign table (see statement.joined), so only
-// there is the planner asked. The choice is kept for batches of a similar size.
+// The subqueries can pay off only for a view or a foreign table (see statement.joined), so
+// PostgreSQL's planner is asked only for those (catalog.computed). The choice is kept for batches
+// of a similar size.
 func (p *plan) form(ctx context.Context, pg *pgconn.PgConn, s *statement, inputs []input) (sql string, err error) {
 	size := batchSize{s, bits.Len(uint(len(inputs)))}
 	switch {
 	case p.forms[size] != "":
-	case len(inputs) <= 1: // an error must not come from the rows of other keys
+	// A join may compute a whole view, and fail on the rows of other keys. A single key would be
+	// blamed for that error (blame.go), so it always gets the subquery.
+	case len(inputs) <= 1:
 		p.forms[size] = s.perKey()
 	case s.catalog.computed:
 		p.forms[size], err = cheaperForm(ctx, pg, s, s.arrays(inputs))

@@ -34,7 +34,8 @@ func Verify(ctx context.Context, blob record.Blob, from io.Reader, to io.Writer)
 	return nil
 }
 
-// Download writes from to a new file at path. It removes the file again unless the content is blob.
+// Download copies the reader's content into a new file at path. It removes the file again if that
+// fails, or if the size or the digest differs from that in blob.
 func Download(ctx context.Context, blob record.Blob, from io.Reader, path string) error {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if err != nil {

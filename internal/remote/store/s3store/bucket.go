@@ -17,8 +17,8 @@ import (
 // path as a name, and it requires conditional writes. Any goroutine may use it.
 type Bucket struct{ s *S3 }
 
-// OpenBucket tests the server by creating the object marker. locationKey is the configuration key
-// that errors name for a wrong bucket.
+// OpenBucket returns the bucket of o. It tests the server by creating a small object, whose name is
+// the parameter marker. locationKey is the configuration key that errors name for a wrong bucket.
 func OpenBucket(ctx context.Context, o S3Options, locationKey, marker string) (*Bucket, error) {
 	s, err := NewS3(o)
 	if err != nil {

@@ -61,7 +61,8 @@ const (
 // the store is failing. The error is ErrNotFound, errTaken, that of ctx, or an *S3Error.
 func (s *S3) repeat(ctx context.Context, op, name string, request func() error) error {
 	var last error
-	// No try begins after twice the idle timeout, so a silent server does not cost all tries.
+	// A request to a server that does not answer takes the whole idle timeout (Silence). No try begins
+	// after twice that time, so that the caller does not have to wait through all tries.
 	patience := time.Now().Add(2 * s.options.Silence)
 	delay := backoff.Delay{Min: requestPauseMin, Max: requestPauseMax, Jitter: true}
 	for tries := 1; ; tries++ {
@@ -91,9 +92,10 @@ func ended(ctx context.Context, last error) error {
 	return fmt.Errorf("%w: %w", context.Cause(ctx), last)
 }
 
-// failed classifies the error of a request. A missing object or upload becomes ErrNotFound, and a
-// failed condition becomes errTaken. Anything else becomes an *S3Error. That counts as refused if a
-// fix is known, except for missing credentials.
+// failed classifies the error of a request. A missing object or upload becomes ErrNotFound. A
+// conditional write whose name already exists becomes errTaken. Anything else becomes an *S3Error.
+// That counts as refused if a fix is known. Missing credentials are the exception, because the service
+// that provides those of a machine's IAM role may be unreachable for only a moment.
 func (s *S3) failed(op, name string, err error) error {
 	var answer minio.ErrorResponse
 	errors.As(err, &answer)
@@ -108,12 +110,12 @@ func (s *S3) failed(op, name string, err error) error {
 	if e.Hint == "" {
 		e.Hint = refusedConnection(err)
 	}
-	e.Refused = e.Hint != "" && !errors.Is(err, errNoCredentials) // a machine's role can be out of reach for a moment
+	e.Refused = e.Hint != "" && !errors.Is(err, errNoCredentials)
 	return e
 }
 
-// isConflict reports whether the server responded with 409. The error of a completion can also
-// arrive in the body of a response with status 200.
+// isConflict reports whether the server responded with 409. For the request that completes a
+// multipart upload, the same error can also arrive in the body of a response with status 200.
 func isConflict(err error) bool {
 	var response minio.ErrorResponse
 	return errors.As(err, &response) &&
@@ -154,7 +156,7 @@ func (s *S3) refusal(answer minio.ErrorResponse) string {
 		return "there is no such bucket; create it, or correct " + s.locationKey
 	case minio.InvalidBucketName:
 		return "the bucket name is invalid; correct " + s.locationKey
-	case "InvalidAccessKeyId", "XAdminUserNotFound": // as versitygw says it
+	case "InvalidAccessKeyId", "XAdminUserNotFound": // the second code is that of the server versitygw
 		return "the server does not know the access key; correct checkpoint.s3.access_key, or credentials_file and profile"
 	case "SignatureDoesNotMatch":
 		return "the secret key does not match the access key; correct checkpoint.s3.secret_key, " +

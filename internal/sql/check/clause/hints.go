@@ -8,8 +8,8 @@ import (
 )
 
 // Hints checks the hints of s. ttl is the duration in STATE_TTL, or else the TTL of the session. An
-// entry that a join has taken for one of its sides does not count. previously is the former name of
-// the query, from the hint PREVIOUSLY, or empty.
+// entry of STATE_TTL that HintedTTL has applied to an input of a join is ignored here. previously is
+// the former name of the query, from the hint PREVIOUSLY, or empty.
 func (b *Builder) Hints(s *syntax.Select) (ttl, previously string) {
 	ttl = b.Session.TTL
 	for _, h := range s.Hints {

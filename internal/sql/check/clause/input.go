@@ -19,19 +19,22 @@ type Input struct {
 	*relation.Relation
 	Names *Scope
 	Alias string
-	// Window is nil unless the query can group by one.
+	// Window is the window, such as a TUMBLE, that the query's GROUP BY can still apply, or nil.
 	Window *eventtime.Window
-	// Closed has the bounds of a window over changing rows, which has been applied already.
+	// Closed is set instead of Window for a window over changing rows. The rows have been assigned
+	// to their windows already, and Closed only has the expressions that read the bounds.
 	Closed *eventtime.Window
 	// SessionRows is set if Window is a SESSION in FROM. It returns each single row with the bounds
 	// of its session, for a query that does not group by them; see sessions.go in package check.
 	SessionRows func() *Input
 	// Times are the expressions besides the columns that give the event time.
 	Times []relation.Column
-	// Where is WHERE without the limit of a ROW_NUMBER.
+	// Where is the query's WHERE, without a condition such as rn <= 3 on the ROW_NUMBER of a
+	// subquery. That condition has become the limit of a ranking step.
 	Where *syntax.Expr
-	// Condition is applied before WHERE, and may be nil. It drops the rows without a time for
-	// Window, or is the WHERE of a view that passes that window on.
+	// Condition is applied before WHERE, and may be nil. Either it drops the rows whose time for
+	// Window is null, or it is the WHERE of a view that has Window in its FROM and leaves the
+	// grouping to this query.
 	Condition *expr.Expr
 	// TTL is the longer TTL of the sides of a regular join, or empty.
 	TTL string
@@ -89,12 +92,15 @@ func NewSide(in *Input, prefix string, at syntax.Pos) *relation.Side {
 				value.Pos, s.Used[field] = at, relation.Column{Field: field, Value: value}
 			}
 		}
-		if w := column.Timing.Window; w != nil { // the sides of a self-join may be in different windows
+		// Windows and join IDs are compared by address. In a self-join, both sides have the same
+		// ones, although two joined rows may be in different windows, or be different results of one
+		// full join. So each side gets its own copies.
+		if w := column.Timing.Window; w != nil {
 			own := *w
 			windows[w] = cmp.Or(windows[w], &own)
 			column.Timing.Window = windows[w]
 		}
-		if j := column.Timing.Absent.Join; j != nil { // and they may be different results of one full join
+		if j := column.Timing.Absent.Join; j != nil {
 			joins[j] = cmp.Or(joins[j], new(eventtime.JoinID))
 			column.Timing.Absent.Join = joins[j]
 		}
@@ -108,13 +114,16 @@ func NewSide(in *Input, prefix string, at syntax.Pos) *relation.Side {
 // condition with a call such as RAND() is left out: it would have another value each time.
 func (b *Builder) Borrowed(q Context, names *Scope) (conditions []*expr.Expr) {
 	within := *names
-	within.exact = q.Joined // a later input may have the exact name
+	// If a further join follows, names lacks the columns of its input. A name must then match
+	// exactly, also in case, because it may mean one of those columns.
+	within.exact = q.Joined
 	for _, e := range syntax.SplitAnd(q.Where) {
 		trial := bind.Binder{Report: &syntax.Report{}, Weight: b.Weight, Zone: b.Zone}
 		if bound := trial.Bind(&within, e); !bound.Has(expr.HasError|expr.HasAggregate) && !bound.Contains(expr.IsSupplied) {
 			conditions = append(conditions, trial.Conjuncts(bound)...)
 		}
-		// The search for an unknown name counts too, so that many conditions over many joins end quickly.
+		// An unknown name costs a search through all names, so each error adds to the weight. A
+		// query with many conditions and many joins then hits the limit instead of taking very long.
 		b.Weight = trial.Weight + 16*len(trial.Errors)*len(names.Names)
 		if b.Exhausted() {
 			b.Errorf(e.Pos, "WHERE is too large to search it for the conditions of each join; move those to ON")

@@ -12,8 +12,9 @@ import (
 // known about the input column that it copies, such as being the event time or a part of the key.
 
 // Project completes the columns of r, which have only Name and Value so far. Each gets a unique
-// field, and the expression that reads it. inputs has the columns that the values read. A copy of a
-// part of the key stays one, and a time gets its timing from those of inputs.
+// field, and the expression that reads it. inputs has the columns that the values read. A column that
+// copies a part of the key inherits FromKey, the expression that reads it from the key alone. A
+// timestamp column gets its timing from the timings of inputs.
 func (b *Builder) Project(r *relation.Relation, inputs []relation.Column) {
 	special := map[string]relation.Column{}
 	for _, in := range inputs {
@@ -25,6 +26,7 @@ func (b *Builder) Project(r *relation.Relation, inputs []relation.Column) {
 	for i := range r.Columns {
 		column := &r.Columns[i]
 		column.Field = taken.Claim(relation.FieldFor(column.Name))
+		// WithoutHop refuses a bound of a HOP or SESSION window that the query has not grouped by.
 		column.Read = expr.Stored(b.WithoutHop(column.Value), expr.Field, column.Field)
 		column.FromKey = special[column.Value.Text].FromKey
 		if column.Value.Type.IsTimestamp() {
@@ -32,7 +34,7 @@ func (b *Builder) Project(r *relation.Relation, inputs []relation.Column) {
 		}
 		column.SpellsKey = spelledKey(column.Value, special)
 		column.Repeats = relation.ReadsRepeatedBound(column.Value, inputs)
-		if column.Value.Constant() {
+		if column.Value.Constant() { // like a part of the key, a constant is known without the value
 			column.FromKey = column.Value
 		}
 	}
@@ -56,7 +58,8 @@ func (b *Builder) SelectAll(of *relation.Relation, role string) *relation.Relati
 	return r
 }
 
-// Where gives r a condition, unless e is nil.
+// Where gives r the condition e, unless e is nil. It leaves out the equalities that a lookup in a
+// database has checked already; see Ensured.
 func (b *Builder) Where(r *relation.Relation, names *Scope, e *syntax.Expr, clause string) {
 	if e != nil {
 		r.Query.Where = b.PerRow(b.Condition(names, b.Ensured.assume(e), clause), clause)

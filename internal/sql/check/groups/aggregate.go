@@ -10,8 +10,9 @@ import (
 )
 
 // aggregate adds the stored fields that the SQL aggregate e needs, and returns the expression that
-// computes e from them. AVG, for example, stores a sum and a count. Rows that change have no order
-// of arrival, so the functions that rely on one take another form there.
+// computes e from them. AVG, for example, stores a sum and a count. If the input is a table
+// (g.overTable), its rows change and have no order of arrival, so the functions that rely on that
+// order are computed in another way.
 func (g *grouping) aggregate(field string, e *expr.Expr) *expr.Expr {
 	if e.Name == bind.GroupingCall {
 		return g.groupingBit(e)
@@ -20,8 +21,9 @@ func (g *grouping) aggregate(field string, e *expr.Expr) *expr.Expr {
 	if g.filter != nil {
 		arg = g.Apply(e.Pos, "CASE", g.filter, arg, expr.Null())
 	}
-	// collect is a list without ORDER BY, as of ARRAY_AGG or LISTAGG. Its fallback sorts the
-	// values; see clause.StreamForms.
+	// collect is a list without ORDER BY, as of ARRAY_AGG or LISTAGG. Over a table it is refused at
+	// first. If the statement is valid in no other way, it is checked again with fallbacks allowed,
+	// and the list is then sorted by value; see clause.StreamForms.
 	if g.overTable && e.Name == "collect" {
 		if g.Forms.FallBack() {
 			return g.store(field, "collect_sorted", arg, e.Type, e.Pos)
@@ -40,7 +42,8 @@ func (g *grouping) aggregate(field string, e *expr.Expr) *expr.Expr {
 	if e.Name != "avg" {
 		return g.store(field, e.Name, arg, e.Type, e.Pos)
 	}
-	// The verb's avg of integers is a float, which would lose digits.
+	// AVG is computed from a sum and a count, because the aggregate operator's own avg turns
+	// integers into a float, which would lose digits.
 	sumType, countType := g.Apply(e.Pos, "SUM", arg).Type, e.Type
 	if countType.Kind == types.Decimal {
 		countType = types.Of(types.BigInt)

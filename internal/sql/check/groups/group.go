@@ -86,8 +86,9 @@ func ByKeys(b *clause.Builder, r *relation.Relation, in *clause.Input, keys []*e
 		group.Window, available = in.Window, g.windowColumns(in.Window)
 		g.enterWindow(r.Query, in, keys, &group)
 	} else if key := findClosingKey(in, keys, group.Sets); key != nil && (key.overTable() || b.Forms.Take()) {
-		// A closing key is used only in the second form of a statement (see clause.StreamForms), unless
-		// it is a bound of a window over changing rows.
+		// A statement is first checked with groups that emit each change. Only if that is invalid
+		// is it checked again with groups that close (Forms.Take; see clause.StreamForms). A bound
+		// of a window over changing rows always closes its group.
 		closing = key
 		closing.close(&group)
 	}
@@ -114,7 +115,7 @@ func ByKeys(b *clause.Builder, r *relation.Relation, in *clause.Input, keys []*e
 		r.Query.Having = g.rewrite(having)
 		refuseProcTimeInHaving(b, r)
 	}
-	if len(g.aggregates) == 0 { // the verb needs a field, and this one never changes
+	if len(g.aggregates) == 0 { // the operator needs at least one aggregate, so store a constant
 		g.store("present$", "max", expr.IntLiteral(1), types.Of(types.Int), r.Pos)
 	}
 	for _, field := range slices.Sorted(maps.Keys(g.aggregates)) {
@@ -129,8 +130,9 @@ func ByKeys(b *clause.Builder, r *relation.Relation, in *clause.Input, keys []*e
 }
 
 // saveInputs adds a map before the aggregate if an argument reads the key or the timestamp of the
-// input record. The group replaces that key before it computes the arguments, and Retime replaces
-// the timestamp. The map computes those values first, as Group.Inputs.
+// input record. The group replaces that key before it computes the arguments, and Group.Retime,
+// which gives the records another event time, replaces the timestamp. The map computes those values
+// first, as Group.Inputs.
 func saveInputs(g *relation.Group) {
 	needsKey := func(a relation.Aggregate) bool { return a.Argument != nil && expr.ReadsKey(a.Argument) }
 	if g.Retime == nil && !slices.ContainsFunc(g.Aggregates, needsKey) {
@@ -187,9 +189,10 @@ func (g *grouping) key(r *relation.Relation, keys []*expr.Expr) (row *expr.Expr,
 		g.reads[key.Text], parts = read, append(parts, relation.Column{Name: name, Read: read, FromKey: read})
 	}
 	row = g.Apply(r.Pos, "ROW", values...)
-	// The weight of an expression is its size with all that it reads written out, which the
-	// script's limits bound. A checkpoint stores that long form as the meaning of a field.
-	for _, part := range parts { // the stored meaning of a part quotes the whole key
+	// A checkpoint stores the definition of each field with everything that it reads written out.
+	// Weight is the size of that long text, which is limited for a script. The text for a part of
+	// the key includes the whole key, so each part gets the key's weight too.
+	for _, part := range parts {
 		part.Read.Weight = len(part.Read.Text) + row.Weight
 	}
 	return row, parts

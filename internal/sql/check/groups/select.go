@@ -23,8 +23,9 @@ func Finish(
 		b.Project(r, slices.Concat(in.Names.Columns, in.Times))
 	}
 	requireWindowGroup(b, r, in.Window)
-	// The query has read the bounds of its window without grouping by them. Ask the next check of the
-	// statement to copy each row into its windows.
+	// The query has read the bounds of its window without grouping by them. That works only if each
+	// row is copied into each of its windows. Package check then checks the statement again, and
+	// this entry asks for those copies.
 	if b.MissingBounds > missing && in.Window != nil {
 		b.Forms.Expanded[in.Window.Call] = true
 	}

@@ -17,9 +17,9 @@ import (
 
 // closingKey is a key of GROUP BY that stays within a bounded distance of the event time. In GROUP
 // BY shop, window_end over a view of windows, no row for 11:00 can come once the watermark has
-// passed 11:00, so the group can be emitted once. To do that with the ordinary window operator,
-// each row gets the last time at which its group can have a row, and a window of one millisecond
-// closes the group there.
+// passed 11:00, so the group can be emitted once. To do that with the ordinary window operator, the
+// event time of each row is set to the last time at which its group can have a row, and a window of
+// one millisecond closes the group there.
 type closingKey struct {
 	value  *expr.Expr
 	timing eventtime.Timing
@@ -28,8 +28,9 @@ type closingKey struct {
 }
 
 // findClosingKey returns the key that closes a group soonest, or nil if none can. Such a key must
-// be in all grouping sets, have a known timing, never be null, and have a value for a single row,
-// which the bound of a hopping window has not. The input must be a stream.
+// be in all grouping sets, have a known timing, never be null, and have one value for each row. The
+// bound of a hopping window fails the last test, because a row is in several windows. The input
+// must be a stream.
 func findClosingKey(in *clause.Input, keys []*expr.Expr, sets relation.GroupingSets) *closingKey {
 	inputs := in.TimedColumns()
 
@@ -90,14 +91,17 @@ func (k *closingKey) describe(parts []relation.Column, values []*expr.Expr, sets
 	}
 }
 
-// enterWindow prepares the rows of q for the window of group. It makes the window's time the event
-// time if it is not, and divides the WHERE of a window in FROM; see placeConditions. It also drops
-// the rows whose time is null, because they are in no window.
+// enterWindow prepares the rows of q for the window of group. If the window goes by another time
+// than the event time, it makes that time the event time. For a window in FROM, it also divides the
+// WHERE; see placeConditions. It also drops the rows whose time is null, because they are in no
+// window.
 func (g *grouping) enterWindow(q *relation.Query, in *clause.Input, keys []*expr.Expr, group *relation.Group) {
 	w := group.Window
 	group.Retime = eventtime.RetimeTo(w.By, w.Timing)
 
-	if in.Names.Bound == nil { // a window in GROUP BY follows WHERE
+	// Names.Bound is set only for a window in GROUP BY. WHERE applies before such a window, and so
+	// stays as it is.
+	if in.Names.Bound == nil {
 		g.placeConditions(q, w, append(group.Sets.InAll(keys), w.Time))
 	}
 	if w.Timing.Nullable {

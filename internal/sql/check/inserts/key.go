@@ -32,6 +32,8 @@ func insertChanges(b *clause.Builder, s *syntax.Insert, t *tabledef.Table, r *re
 		return write(b, at, t, r, assigned, sinkKey(b, t, assigned, fromKey))
 	}
 
+	// The step below keeps one row for each key, whatever its topic. If a column chooses the topic,
+	// rows for different topics would replace each other. ON CONFLICT DO DEDUPLICATE accepts that.
 	if slices.ContainsFunc(t.Columns, choosesTopic) && s.OnConflict.Text != syntax.Deduplicate &&
 		!keysDiffer(t, r, assigned) {
 		b.Errorf(at, "the PRIMARY KEY of %s holds across all its topics, so rows with one key would delete each other; "+
@@ -60,8 +62,9 @@ func keysAgree(t *tabledef.Table, r *relation.Relation, assigned []relation.Colu
 	return r.Key.IsDeterminedBy(reads)
 }
 
-// lastRowByKey returns a query with the latest row of in for each key of t. Its records have that key
-// as it is written, so values that a column's type makes equal share a row.
+// lastRowByKey returns a query with the latest row of in for each key of t. It groups by the key in
+// the form that the sink writes. So two values that become equal in the type of the key column, as by
+// rounding, share a row.
 func lastRowByKey(
 	b *clause.Builder, t *tabledef.Table, in *relation.Relation, assigned []relation.Column,
 ) *relation.Relation {
@@ -105,7 +108,8 @@ func sinkKey(
 		if t.RoundsInKey(i) {
 			value = tabledef.RoundToFloat32(b.Binder, t.Pos, value)
 		}
-		// As for the value of a record; see write.
+		// The column gets its JSON form, unless an Avro schema that is derived from the columns takes
+		// it as it is. The function write does the same for the columns of the record's value.
 		if t.KeyFormat != connector.Avro || t.NamesKeySchema() || !derivedSchemaTakes(value.Type) {
 			value = Written(b, t.ForSchemaText("key_schema", value), t.ISOKey)
 		}

@@ -46,6 +46,8 @@ func Check(b *clause.Builder, q clause.Context, def *syntax.Join, left, right *c
 	}
 
 	where := sync.OnceValue(func() []*expr.Expr { return b.Borrowed(q, names) })
+	// Some time bounds follow only from inferred timings, such as those after a union. With j.Infers
+	// they count, and make an interval join of what would otherwise be a regular one.
 	if needsInferredBounds(j, on, where) {
 		j.Infers = prefersInterval(b, q)
 	}
@@ -56,7 +58,9 @@ func Check(b *clause.Builder, q clause.Context, def *syntax.Join, left, right *c
 		j.OnArrival = !b.Session.InTimeOrder
 		written[0].TTL, written[1].TTL = sideTTL(b, q, written[0], left), sideTTL(b, q, written[1], right)
 		findBounds(b, j, on, where)
-		if !q.Misplaced { // the warning about its place names the fix
+		// A misplaced join lacks an equality only because of the order of the tables in FROM. Package
+		// check has already warned of that, with better advice.
+		if !q.Misplaced {
 			warnOfAllPairs(b, j, def.Pos, on, where)
 		}
 	}
@@ -79,9 +83,10 @@ func Check(b *clause.Builder, q clause.Context, def *syntax.Join, left, right *c
 }
 
 // prefersInterval reports whether a join that can be an interval join or a regular one becomes an
-// interval join. Earlier releases run it as a regular join, but only with a TTL and without
-// 'weir.event_time' = 'declared'. Such a job must keep its state, so it keeps the regular join,
-// unless its statement is being checked in the second form; see clause.StreamForms.
+// interval join. Earlier releases accept such a join only with a TTL and without
+// 'weir.event_time' = 'declared', and run it as a regular join. In that case it stays a regular join,
+// or those jobs would lose their state. There is one exception: if the statement has proved invalid
+// that way, it is checked again, and b.Forms.Take is then true; see clause.StreamForms.
 func prefersInterval(b *clause.Builder, q clause.Context) bool {
 	session := b.Session
 	return b.Forms.Take() || session.DeclaredTime || session.TTL == "" && clause.TTLEntries(q.Hints) == nil
@@ -172,16 +177,19 @@ func eventTimes(b *clause.Builder, j *relation.Join, at syntax.Pos) (times []rel
 	}
 }
 
-// describeResults makes the columns of both sides describe the results of the join. The columns of
-// the right side cannot be read from the key of a result. An interval join also changes the
-// timings. For a regular join, regularFacts does this work.
+// describeResults makes the columns of both sides describe the results of the join. A result does
+// not have the Kafka key of its right row, so the right columns lose FromKey, the expression that
+// reads them from that key. An interval join also changes the timings. For a regular join,
+// regularFacts does this work.
 func describeResults(j *relation.Join) {
 	if j.Kind == relation.Regular {
 		return
 	}
 	for i := range j.Right.Columns {
 		j.Right.Columns[i].FromKey = nil
-		if j.Right.Input.Updating { // the time at which a row was written is not that of its matches
+		// PROCTIME() in a table is when the row was stored. That is not the processing time of the
+		// results that match the row later.
+		if j.Right.Input.Updating {
 			j.Right.Columns[i].IsProcTime = false
 		}
 	}
@@ -193,12 +201,16 @@ func describeResults(j *relation.Join) {
 	}
 }
 
-// delay updates the timings of the columns of s to describe the results of an interval join. A pair
-// has the later of its two event times, so a column can lie further behind that time. other is the
-// range of the other side's time relative to this one. preserved is true if the side's unmatched
-// rows are kept. A row with a null key is then emitted at once, so the least lag stays. nullable is
-// true if the side can be absent from a result, and absent identifies this side of this join for
-// Timing.Absent.
+// delay updates the timings of the columns of s to describe the results of an interval join. The lag
+// of a column is the record's event time minus the column's value. A pair has the later of its two
+// event times, so the lag can grow. other is the range of the other side's time relative to this one.
+//
+// preserved is true if the side's unmatched rows are kept. A row with a null key is then emitted at
+// once, with its own event time, so the lower bound of the lag does not grow.
+//
+// nullable is true if the side can be absent from a result. In a full join both flags are true. A
+// column that could not be null before is then null only where its side is absent, and
+// Timing.Absent records that. absent is the value for it, which identifies this side of this join.
 func delay(s *relation.Side, absent eventtime.Absence, other eventtime.Span, preserved, nullable bool) {
 	for i := range s.Columns {
 		t := &s.Columns[i].Timing

@@ -9,9 +9,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// warnOfAllPairs warns of a regular join in a job whose work grows with the square of its input.
-// Both sides grow with a stream, the join has no key, and no condition limits a row to few
-// partners. A semi or an anti join without ON is exempt, because any one row decides it.
+// warnOfAllPairs warns if the work of a regular join grows with the square of its input. That is so
+// if both sides grow with a stream, the join has no key, and no condition limits a row to few
+// partners. A query that runs once over finite input (b.RunsOnce) is exempt. So is a semi or an anti
+// join (j.Filters) without ON, because any one row of the right side decides its result.
 func warnOfAllPairs(b *clause.Builder, j *relation.Join, at syntax.Pos, on []*expr.Expr, where func() []*expr.Expr) {
 	if b.RunsOnce || j.Equal != nil || !j.Left.Grows() || !j.Right.Grows() || j.Filters() && on == nil {
 		return

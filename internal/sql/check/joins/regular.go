@@ -38,7 +38,8 @@ func keyEqualities(j *relation.Join, conditions []*expr.Expr) (all []relation.Co
 
 // equalitiesInOr returns the keyEqualities that the conditions imply, including those that each
 // operand of an OR repeats. (a.id = b.id AND x) OR (a.id = b.id AND y) gives a.id = b.id. The
-// search ends at a condition that can fail, because a key would hide its errors.
+// search ends at a condition that can fail, because a key from that or a later condition would keep
+// some pairs from being evaluated, and so hide the errors that they raise.
 func equalitiesInOr(j *relation.Join, conditions []*expr.Expr) (all []relation.Comparison) {
 	for _, e := range conditions {
 		if e.CanFail() {
@@ -81,9 +82,10 @@ func byEqualities(b *clause.Builder, j *relation.Join, at syntax.Pos, on []*expr
 	if j.Equal == nil && j.Type == syntax.Inner {
 		j.Equal = keyEqualities(j, where())
 	}
-	// Only a query that runs once takes a key from an OR. In a job, that key would differ from the
-	// one under which its state is stored.
-	if j.Equal == nil && b.RunsOnce { // a job keeps its keys, and gets an index instead
+	// Only a query that runs once, and so restores no state, takes a key from an OR. For a job that is
+	// already running, that key would differ from the one under which its state is stored. The join of
+	// a job therefore keeps its key, and finds the matching rows through an index instead.
+	if j.Equal == nil && b.RunsOnce {
 		j.Equal = equalitiesInOr(j, on)
 		if j.Equal == nil && j.Type == syntax.Inner {
 			j.Equal = equalitiesInOr(j, where())
@@ -91,7 +93,9 @@ func byEqualities(b *clause.Builder, j *relation.Join, at syntax.Pos, on []*expr
 	}
 	var m matching
 	for _, c := range j.Equal {
-		if c.Op == nullSafe { // a key with a null part matches nothing
+		// Here null must match null, but a key with a null part matches nothing. So the key gets two
+		// parts: whether the value is null, and the value with a constant in place of null.
+		if c.Op == nullSafe {
 			common, _ := types.Common(c.Left.Type, c.Right.Type)
 			m.left, m.right = append(m.left, b.Apply(at, "IS NULL", c.Left)), append(m.right, b.Apply(at, "IS NULL", c.Right))
 			c.Left, c.Right = neverNull(b.Binder, c.Left, common), neverNull(b.Binder, c.Right, common)
@@ -109,7 +113,9 @@ func byEqualities(b *clause.Builder, j *relation.Join, at syntax.Pos, on []*expr
 func neverNull(b *bind.Binder, e *expr.Expr, common types.Type) *expr.Expr {
 	if common.IsNumber() {
 		zero := expr.New(expr.Literal, "0", types.Of(types.Int))
-		if e.Type.Kind == types.Decimal { // room for an INT could cost places
+		// The common type of a DECIMAL and an INT needs room for all digits of the INT, and so may have
+		// fewer decimal places than e. A zero of e's own type avoids that rounding.
+		if e.Type.Kind == types.Decimal {
 			zero = expr.CastTo(zero, e.Type)
 		}
 		return b.Apply(e.Pos, "COALESCE", e, zero)
@@ -128,8 +134,8 @@ func without(conditions, ensured []*expr.Expr) []*expr.Expr {
 }
 
 // pairCondition combines the conditions that the join checks for each pair of rows. It sorts them,
-// so that their order in the query may change. Those that can fail keep their order and come last,
-// because another may guard them.
+// so that reordering them in the query does not change the compiled join. Those that can fail keep
+// their order and come last, because another condition may be there to prevent their error.
 func pairCondition(b *bind.Binder, conditions []*expr.Expr) *expr.Expr {
 	safe := slices.DeleteFunc(slices.Clone(conditions), expr.MayFail)
 	slices.SortFunc(safe, func(a, b *expr.Expr) int { return cmp.Compare(a.Text, b.Text) })
@@ -149,7 +155,9 @@ func regularFacts(j *relation.Join, f relation.Facts) relation.Facts {
 	// Even over streams, an outer or an anti join takes a result back when a match arrives later.
 	f.Updating = l.Updating || r.Updating || j.Type != syntax.Inner && j.Type != syntax.Semi
 	f.Loadable, f.Grows = false, j.Left.Grows() || j.Right.Grows() && !j.Filters()
-	if j.OnArrival && (f.Updating || j.Filters()) { // the verb's table is in no order of time
+	// A join that does not wait for the watermark emits the changes of its result in no order of time.
+	// That result then has no event time.
+	if j.OnArrival && (f.Updating || j.Filters()) {
 		f.Timed = false
 	}
 	if f.Updating {

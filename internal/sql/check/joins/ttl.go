@@ -13,11 +13,13 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// anyTable is the name in STATE_TTL that messages suggest for a GROUP BY or a top-N.
+// anyTable is a placeholder: error messages suggest STATE_TTL('table' = ...) to set the TTL of a
+// GROUP BY or a top-N. That name must therefore be accepted although no input has it.
 const anyTable = "table"
 
-// sideTTL returns the TTL of a side of a regular join, which reads in. The session's TTL leaves
-// out a table that does not grow with a stream: its rows stay valid until they are deleted.
+// sideTTL returns the TTL of one side of a regular join. The parameter in is that side's input. A
+// STATE_TTL hint takes precedence. Without one, a table that does not grow with a stream gets no TTL,
+// not even the session's, because its rows stay valid until they are deleted.
 func sideTTL(b *clause.Builder, q clause.Context, side *relation.Side, in *clause.Input) (ttl string) {
 	if side.Grows() {
 		ttl = cmp.Or(b.Session.TTL, in.TTL)

@@ -79,6 +79,7 @@ func (m *recognition) check(r, rows *relation.Relation, table string) bool {
 	events.Columns = m.Copies(r.Pos, rows.Columns)
 	m.Project(events, rows.Columns)
 	m.names = clause.NewScope(table, events.Columns)
+	// The scope calls Use when an expression reads a column. Unread columns are dropped below.
 	used := map[string]bool{}
 	for i, column := range m.names.Columns {
 		m.names.Columns[i].Use = func() { used[column.Field] = true }
@@ -114,7 +115,8 @@ func (m *recognition) orderRows() bool {
 		return m.orderByArrival()
 	}
 
-	// Event time has only milliseconds, so the further digits break ties first.
+	// Event time has only milliseconds. If the column is more precise (Fine), its full value is the
+	// first tie-breaker between rows of the same millisecond.
 	if m.time.Type.Fine {
 		m.result.ThenBy = append(m.result.ThenBy, relation.Term{Value: m.time})
 	}
@@ -153,7 +155,8 @@ func (m *recognition) orderByArrival() bool {
 	return true
 }
 
-// partition sets the key, and returns its columns.
+// partition makes PARTITION BY the key, and returns the result's columns for it. Such a column is
+// read back from the key as KEY(n), unless it is a constant, which KeyParts omits from the key.
 func (m *recognition) partition() (columns []relation.Column) {
 	var values []*expr.Expr
 	for _, e := range m.def.Partition {
@@ -236,7 +239,9 @@ func (m *recognition) conditions() {
 func (m *recognition) define(variable string, e *syntax.Expr) *expr.Expr {
 	names := &matchScope{m: m, defines: variable, values: map[string]relation.MatchValue{}}
 	condition := m.Condition(names, e, "DEFINE")
-	if !names.readsMatch && !condition.Has(expr.HasError) { // the verb then tests each row only once
+	// Bind a condition on the current row again, without values of the match. The verb can then
+	// test each row once, instead of once for each partial match.
+	if !names.readsMatch && !condition.Has(expr.HasError) {
 		return m.Condition(&matchRow{m: m}, e, "DEFINE")
 	}
 	maps.Copy(m.result.Tested, names.values)
@@ -254,7 +259,8 @@ func (m *recognition) measures(columns []relation.Column) []relation.Column {
 		column := relation.Column{Name: item.Alias.Text, Value: value, Read: value, Timing: m.measureTiming(value)}
 		columns = append(columns, column)
 	}
-	if len(names.values) == 0 { // the verb needs a field
+	// The verb match requires at least one value to compute, so add a count that nothing reads.
+	if len(names.values) == 0 {
 		names.values["rows$"] = relation.MatchValue{Function: "count", Pos: m.def.Pos}
 	}
 	return columns

@@ -72,7 +72,8 @@ type matchScope struct {
 	defines string
 	// values collects what the verb must compute, by the name of its field.
 	values map[string]relation.MatchValue
-	// readsMatch is false as long as there are only plain columns of the current row.
+	// readsMatch becomes true once the expression needs more than plain columns of the current row,
+	// as it does for FIRST, an aggregate or a column of another variable.
 	readsMatch bool
 }
 
@@ -148,7 +149,9 @@ func (s *matchScope) position(e *syntax.Expr, name string, offset int) *expr.Exp
 		return s.m.Refuse(e.Pos, "PREV of another variable or in MEASURES", "use LAST with an offset")
 	case s.rowsBefore() < offset:
 		return s.m.Refuse(e.Pos, "PREV of a row before the match", "start the pattern with a variable that has no condition")
-	default: // a match has no gaps, so the previous row of the partition is that of the match
+	// PREV means an earlier row of the partition. A match consists of consecutive rows, so that is
+	// also the earlier row of the match, whichever variable has taken it.
+	default:
 		v.Variable = ""
 	}
 	field := v.Function + "$" + expr.ShortHash(fmt.Sprintf("%s %d %s", v.Variable, offset, arg.Text))

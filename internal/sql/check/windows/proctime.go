@@ -9,8 +9,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// KafkaDisorder is the number of milliseconds that a step on Kafka timestamps waits for the
-// producers' clocks and batches.
+// KafkaDisorder is the watermark delay, in milliseconds, of a source whose event time is the Kafka
+// timestamp. Those timestamps are out of order, because producers have different clocks and send
+// records in batches.
 const KafkaDisorder = 5000
 
 // useKafkaTime makes the Kafka timestamp the event time of in, and reports whether that is possible.
@@ -31,9 +32,10 @@ func useKafkaTime(b *clause.Builder, at syntax.Pos, in *clause.Input) bool {
 	return true
 }
 
-// ByKafkaTime returns a copy of r with sources of its own, whose event time is the Kafka timestamp.
-// Other readers of r keep their time. It returns nil if the rows of r change, or if a step before r
-// has state or expands rows. The copy is cached in Relation.Retimed.
+// ByKafkaTime returns a copy of r whose event time is the Kafka timestamp. It copies all steps back
+// to the sources, so the event time of other queries that read r does not change. It returns nil if
+// the rows of r change, or if a step before r has state or expands rows. The copy is cached in
+// Relation.Retimed.
 func ByKafkaTime(r *relation.Relation) *relation.Relation {
 	if r.Retimed != nil || r.Updating {
 		return r.Retimed

@@ -12,10 +12,10 @@ import (
 )
 
 // A window on PROCTIME() does not read the wall clock, which would give other windows after a
-// restart. It goes by the timestamps of the records. Directly after a source, those can be the
-// Kafka timestamps. Downstream of a step with state they are event times, because that step may
-// depend on them. The functions of this file turn PROCTIME() into an ordinary time column for such
-// a window. useKafkaTime handles all other inputs.
+// restart. It uses the timestamps of the records. If no step with state precedes the window,
+// useKafkaTime gives it a copy of its sources whose event time is the Kafka timestamp. A step with
+// state may depend on the event time that its input has, so a window downstream of it uses that
+// event time. This file handles the second case, and turns PROCTIME() into an ordinary time column.
 
 // followRecordTime makes PROCTIME() in the input in read the record's own time, if call is a window
 // on PROCTIME() downstream of a step with state. It warns that it does so.
@@ -23,7 +23,9 @@ func followRecordTime(b *clause.Builder, q clause.Context, call *syntax.Window, 
 	in.Names.Updating = in.Updating
 	trial := bind.Binder{Report: &syntax.Report{}, Weight: b.Weight, Zone: b.Zone}
 	by := trial.Bind(in.Names, call.Time)
-	if syntax.CallsProcTime(call.Time) { // changing rows have no stamp yet
+	// Over changing rows, PROCTIME() means the stored time of a row's last change, which StampRows
+	// has not added yet. So a direct call is recognized by its syntax.
+	if syntax.CallsProcTime(call.Time) {
 		by = expr.ProcTime()
 	}
 	// There is nothing to do for a window on another time. An input that can have the Kafka
@@ -43,7 +45,8 @@ func followRecordTime(b *clause.Builder, q clause.Context, call *syntax.Window, 
 	switch {
 	case !in.Updating:
 		in.Times, in.Names.Stamp = append(slices.Clone(in.Times), now), now.Read
-	// The changing rows have such a time stored already.
+	// The window's time is already a column of the changing rows with a known timing, so they need
+	// no stamp.
 	case relation.TimingOf(by, rowTimes{}.of(in.Relation)).Known:
 		return
 	default:
@@ -62,8 +65,8 @@ func followRecordTime(b *clause.Builder, q clause.Context, call *syntax.Window, 
 }
 
 // WithAnyTime returns r if it has event time. Otherwise it returns a copy of r in which the sources
-// without a WATERMARK use their Kafka timestamps. Other readers of r keep their steps. It returns
-// nil if r has rows that come from no table.
+// without a WATERMARK use their Kafka timestamps. It copies the steps that it changes, so other
+// queries that read r are not affected. It returns nil if r has rows that come from no table.
 func WithAnyTime(r *relation.Relation) *relation.Relation {
 	switch {
 	case r.Timed:
@@ -75,6 +78,8 @@ func WithAnyTime(r *relation.Relation) *relation.Relation {
 	}
 
 	second := *r
+	// Loadable, which lets a job read a table to its end before a lookup, is only for tables
+	// without event time.
 	second.Timed, second.Loadable = true, false
 	second.AddToNames("-proctime")
 
@@ -93,6 +98,7 @@ func WithAnyTime(r *relation.Relation) *relation.Relation {
 		t.Time.Pos = r.Pos
 	}
 	if second.Join != nil {
+		// The join must wait for the watermark, so that its results are in the order of event time.
 		second.Join.OnArrival = false
 	}
 	r.WithTime = &second
@@ -100,8 +106,8 @@ func WithAnyTime(r *relation.Relation) *relation.Relation {
 }
 
 // detach gives r its own copy of its step, so that the caller can change it. It returns pointers to
-// the inputs from which r gets event time, through which the caller can replace them. A lookup of
-// the latest rows gets event time only from its left side.
+// the inputs from which r gets event time, through which the caller can replace them. A join that
+// looks up the current row of a table (relation.Latest) gets event time only from its left side.
 func detach(r *relation.Relation) (inputs []**relation.Relation) {
 	switch {
 	case r.Table != nil:

@@ -8,13 +8,14 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// In the batch mode, a window may go by any timestamp. Its bounds are then plain columns, and a group
-// by them is a table that is complete when the input ends.
+// In batch mode the input ends, so a window can use any timestamp column and needs no watermark.
+// Its bounds are then plain columns, and a GROUP BY on them gives a table that is complete when the
+// input ends.
 
-// needsNoWatermark reports whether w is such a window: the script is in the batch mode, and w goes
-// by a timestamp that is not tied to the event time. A SESSION and a window on PROCTIME() never
-// are. This plan is a fallback, which only a statement that is otherwise invalid may use; see
-// clause.StreamForms.
+// needsNoWatermark reports whether w runs without a watermark. That requires batch mode, and a time
+// column without a known timing. It is false for a SESSION and for a window on PROCTIME(). Running
+// without a watermark is a fallback: b.Forms.FallBack allows it only after the statement has failed
+// its ordinary checks; see clause.StreamForms.
 func needsNoWatermark(b *clause.Builder, w *eventtime.Window, in *clause.Input) bool {
 	if !b.Session.Batch || w.Kind == "SESSION" || !w.By.Type.IsTimestamp() || relation.IsProcTime(w.By, in.Names.Columns) {
 		return false
@@ -28,7 +29,8 @@ func needsNoWatermark(b *clause.Builder, w *eventtime.Window, in *clause.Input) 
 }
 
 // untimedRows returns the rows of in, once for each window of w that contains them, with the bounds
-// as columns.
+// as columns. It does not apply the condition where, but leaves it in the result for the query. It
+// returns nil after an error.
 func untimedRows(
 	b *clause.Builder, q clause.Context, w eventtime.Window, in *clause.Input, where *syntax.Expr,
 ) *clause.Input {

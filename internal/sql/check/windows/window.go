@@ -18,9 +18,9 @@ import (
 // the two spellings. The window then runs in one of three ways.
 //
 // Usually the aggregate of the query computes it, and this file only adds the bounds as columns. If
-// the query needs single rows with the bounds of a hopping window, an UNNEST copies each row into
-// its windows. For the single rows of a session, and over rows that change, a step stores the rows
-// until their window closes; see rows.go.
+// the query needs the individual rows of a hopping window, each with its bounds, an UNNEST copies
+// each row into its windows. For the individual rows of a session, and over rows that change, a
+// step stores the rows until their window closes; see rows.go.
 
 // windowOf checks the time and the intervals of a window. It returns nil after an error. For a
 // window on PROCTIME() over a stream, it may replace in.Relation by a copy that goes by Kafka
@@ -101,8 +101,10 @@ func InFrom(b *clause.Builder, q clause.Context, call *syntax.Window, in *clause
 // either copies each row into its windows, or leaves the window to the GROUP BY that follows.
 func windowedStream(b *clause.Builder, q clause.Context, w *eventtime.Window, in *clause.Input) *clause.Input {
 	call := w.Call
-	// The query needs single rows with their bounds if it joins them or has no GROUP BY. So does
-	// one for which an earlier check has found that it reads the bounds of a row (Forms.Expanded).
+	// The query needs each row with its bounds if it joins the rows or has no GROUP BY. A query
+	// with GROUP BY needs that too if it reads the bounds of a row before grouping. Its first check
+	// then fails and notes the window in Forms.Expanded, and Forms.Take is true in the second
+	// check; see clause.StreamForms.
 	perRow := !w.OnlyGroups() && (q.Joined || !q.Grouped || b.Forms.Expanded[call] && b.Forms.Take())
 	switch {
 	case w.OnlyGroups() && q.Joined:
@@ -111,7 +113,9 @@ func windowedStream(b *clause.Builder, q clause.Context, w *eventtime.Window, in
 		copies := eachWindow(b.Binder, w)
 		return joins.Expand(b, q, in, copies, relation.WindowColumns(w, false))
 	default:
-		if w.Timing.Nullable && !w.NeedsGroup() { // the query may group by less than the window
+		// A row with a null time is in no window. It needs a filter, because the query may group by
+		// other keys than the window's bounds, and would then count the row.
+		if w.Timing.Nullable && !w.NeedsGroup() {
 			in.Condition = b.IsNotNull(w.By)
 		}
 		if w.Gap > 0 {
@@ -124,7 +128,8 @@ func windowedStream(b *clause.Builder, q clause.Context, w *eventtime.Window, in
 	return nil
 }
 
-// eachWindow returns what copies a record into each of its windows, and makes the bounds read the copy.
+// eachWindow returns an UNNEST step that emits one copy of a record for each of its windows. It
+// changes w to take the bounds from the element that the UNNEST adds to each copy.
 func eachWindow(b *bind.Binder, w *eventtime.Window) *relation.Unnest {
 	at := w.Call.Pos
 	if w.Cumulates() && w.NeedsGroup() {
@@ -154,8 +159,8 @@ func InGroupBy(b *clause.Builder, q clause.Context, in *clause.Input, s *syntax.
 		warnOfNullTimes(b, clause.Context{Where: in.Where}, in.Window, in)
 		in.Names.Bound = func(call *syntax.Window, bound string) *expr.Expr { return boundOf(b, in, call, bound) }
 	}
-	// Over a stream with event time, the aggregate computes the window. Other inputs need a step
-	// first.
+	// Over a stream with event time, the aggregate computes the window. For other inputs,
+	// groupTable first adds a step that gives each row its bounds.
 	return in.Window == nil || !in.Updating && in.Window.Timing.Known || groupTable(b, q, in, s)
 }
 
@@ -175,8 +180,9 @@ func boundOf(b *clause.Builder, in *clause.Input, call *syntax.Window, bound str
 // align adapts a window over a TIMESTAMP_LTZ to the session's time zone, and reports whether that
 // is possible. The intervals of w must be set.
 //
-// If the clocks change only by whole periods, as by one hour for hourly windows, a fixed offset is
-// enough. Otherwise the windows must consist of whole days, and follow the calendar of the zone.
+// If every clock change of the zone, such as for daylight saving time, is a multiple of the
+// window's period, a fixed offset is enough. That holds for hourly windows and a change of one
+// hour. Otherwise the windows must consist of whole days, and follow the calendar of the zone.
 func align(b *bind.Binder, w *eventtime.Window, at syntax.Pos) bool {
 	if !b.Zone.Shifts(w.Of) {
 		return true

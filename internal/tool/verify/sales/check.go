@@ -77,8 +77,9 @@ const (
 	ordersPerTick = 5
 )
 
-// Run writes orders for the duration feed, and then waits up to drain for their windows. After an
-// error the verdict still tells what is missing.
+// Run writes orders, and then waits until the output has all their windows. feed is how long it
+// writes, and drain is how long it waits at most. If the wait fails, the verdict still tells what is
+// missing.
 func (c *Check) Run(ctx context.Context, feed, drain time.Duration) (Verdict, error) {
 	if err := c.writeOrders(ctx, feed); err != nil {
 		return Verdict{}, err
@@ -122,7 +123,7 @@ func (c *Check) writeOrders(ctx context.Context, feed time.Duration) error {
 	}
 }
 
-// orders returns the orders of one tick, out of order, and adds them to the fold.
+// orders returns the orders of one tick, out of order, and adds them to the expected totals.
 func (c *Check) orders(now int64) (records []*sarama.ProducerMessage) {
 	for i := range c.partitions * ordersPerTick {
 		product, cents, at := c.random.IntN(products), 100+c.random.Int64N(9900), now-c.random.Int64N(Disorder.Milliseconds())

@@ -21,7 +21,8 @@ import (
 )
 
 // Lease is the exclusive right to use the state directory of a job. Without it a second process
-// would empty the directory under the first. The kernel releases the lock when the process ends.
+// would empty the directory while the first still uses it. The kernel releases the lock when the
+// process ends.
 type Lease struct {
 	// mu guards file and content between NoteCommit and Renew.
 	mu sync.Mutex
@@ -142,8 +143,9 @@ func wasRemoved(f *os.File) bool {
 	return err == nil && !os.SameFile(open, named)
 }
 
-// NoteCommit records that the job has committed a checkpoint, so that an empty checkpoint store is
-// detected later. Any goroutine may call it.
+// NoteCommit records that the job has committed a checkpoint. If a later process finds the
+// checkpoint store empty, it can thus tell that checkpoints were lost, and that this is not a first
+// start. Any goroutine may call it.
 func (l *Lease) NoteCommit() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -162,8 +164,9 @@ func (l *Lease) NoteStop() {
 	}
 }
 
-// CrashLooping reports whether the last processes all crashed and the average time between their
-// starts, up to now, is at most apart.
+// CrashLooping reports whether the last loopDeaths processes all crashed, and in quick succession:
+// the average time from one start to the next, with now as the last start, does not exceed the
+// parameter apart.
 func (l *Lease) CrashLooping(now time.Time, apart time.Duration) bool {
 	return len(l.died) >= loopDeaths && now.Sub(l.died[0]) <= loopDeaths*apart
 }

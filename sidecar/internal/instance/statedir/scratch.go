@@ -15,8 +15,8 @@ import (
 // of another program has such a name.
 const scratchPrefix = ".weir-scratch-"
 
-// Scratch is a directory for temporary files. Its lock ends with the process, so an abandoned
-// directory can be recognized.
+// Scratch is a directory for temporary files. The process holds a file lock on it, which the kernel
+// releases when the process ends. A directory that is not locked is therefore abandoned.
 type Scratch struct {
 	dir  string
 	lock *os.File
@@ -41,7 +41,9 @@ func scratchBelow(parent string) (*Scratch, error) {
 		return nil, err
 	}
 	sweepScratch(parent)
-	// Another sweep may remove a new directory before it is locked. Each sweep does so at most once.
+	// The sweepScratch of another process may take the new directory for abandoned, and remove it
+	// before it is locked. Then try again. Each sweep lists the directories only once, so it can
+	// spoil only one try.
 	const tries = 100
 	for try := 1; ; try++ {
 		scratch, err := createLocked(parent)

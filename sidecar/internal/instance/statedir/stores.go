@@ -13,8 +13,8 @@ func Store(s *settings.Settings, operator string, subtask int) string {
 	return filepath.Join(s.State.Dir, s.Job, operator, strconv.Itoa(subtask))
 }
 
-// Stores returns the directories of present and earlier stores, by subtask. Those in a Scratch are
-// not among them.
+// Stores returns the directories of all state stores of the job on this disk, by subtask, including
+// those that earlier runs have left. Those in a Scratch are not among them.
 func Stores(s *settings.Settings) map[int][]string {
 	dirs, _ := filepath.Glob(filepath.Join(s.State.Dir, s.Job, "*", "*")) // the pattern is valid
 

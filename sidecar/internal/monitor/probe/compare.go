@@ -11,8 +11,9 @@ import (
 // Results are what the probes of one instance have found.
 type Results []control.Probe
 
-// fails reports whether p counts as a failure. Probes on demand begin during an upheaval, and often
-// on a connection that has expired, so only their steady failures count.
+// fails reports whether p counts as a failure. Probes on demand begin only when the job has a
+// problem, and often on a connection that has expired. Their first failures therefore prove little,
+// and only steady ones count.
 func fails(p control.Probe) bool { return p.Error != "" && (p.Steady || !p.Kind.OnDemand()) }
 
 // doubtful reports whether the target fails or is on probation.
@@ -113,8 +114,8 @@ func (c Cluster) Lacks(id string) Results {
 	})
 }
 
-// hasBetter reports whether some instance lacks less than the given targets: fewer brokers, or as
-// many brokers and fewer targets in all.
+// hasBetter reports whether some instance is better off than one that cannot reach the targets in
+// lacks. It is if it lacks fewer brokers, or as many brokers and fewer targets in all.
 func (c Cluster) hasBetter(lacks Results) bool {
 	for id := range c {
 		other := c.Lacks(id)

@@ -15,11 +15,12 @@ import (
 const DiskName = "state.dir"
 
 // retryFull is the time after which a disk counts as usable again although it has gained no space.
-// The free space does not show a file system's quota.
+// A write may have failed on a quota, and raising the quota does not change the free space.
 const retryFull = 10 * time.Minute
 
-// Disk returns state.dir as a service that is down while it is full. Barriers wait for it as they do
-// for a call. failing returns the write that is being retried, or nil.
+// Disk returns state.dir as a service that is down while it is full. A full disk holds up
+// checkpoints, as a service does that an operator calls, so Call is set. failing returns the write
+// that is being retried, or nil.
 func Disk(dir string, failing func() *failure.StoreError) topology.Service {
 	var d disk
 	return topology.Service{Name: DiskName, Call: true, Probe: func(context.Context) error {
@@ -34,7 +35,8 @@ func Disk(dir string, failing func() *failure.StoreError) topology.Service {
 // disk remembers the last lack of space. The subtasks return only after the disk has gained space,
 // because the same write would fail again.
 type disk struct {
-	// The disk counts as full until the time until, or until it has needed bytes free.
+	// needed is the number of free bytes at which the disk stops counting as full. until is the time at
+	// which it stops counting as full in any case.
 	needed int64
 	until  time.Time
 	// seen is the start time of the last failing write that was counted. A write is still reported

@@ -209,9 +209,12 @@ func (m *Monitor) probe(ctx context.Context, t *target) error {
 	return send(ctx)
 }
 
-// retry probes a target that is down. The probe keeps its own timeout, because the target may only be
-// slow. While it hangs, retry calls stillDown and sends short probes beside it. So this instance sees
-// the end of a shared outage before another instance has steady successes.
+// retry probes a target that is down. It does not cut that probe short, because the target may only
+// be slow. While the probe hangs, retry calls stillDown and sends short probes beside it.
+//
+// Without the short probes, this instance could miss the end of an outage that all instances share.
+// Another instance would then reach the target steadily while this one still reports it as down,
+// and subtasks would move for no reason.
 func (m *Monitor) retry(ctx context.Context, send func(context.Context) error, stillDown func()) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

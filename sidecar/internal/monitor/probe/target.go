@@ -14,7 +14,8 @@ type Target struct {
 	Name string
 	// Probe returns an error if the target is unreachable.
 	Probe func(context.Context) error
-	// Unused is true if this instance only probes for comparison. Its failures are not reported.
+	// Unused is true if this instance does not need the target. It probes it only to show whether a
+	// failure on another instance is shared. Failures of such a target are not reported.
 	Unused bool
 }
 
@@ -27,7 +28,7 @@ func KindOf(service string) control.TargetKind {
 }
 
 // Each lasting outage extends the next probation by one timeout, up to maxProbation timeouts. The
-// count starts again after forgetOutages without one.
+// count starts again if there has been no lasting outage for the time forgetOutages.
 const (
 	maxProbation  = 6
 	forgetOutages = 10 * time.Minute
@@ -36,7 +37,7 @@ const (
 // target is the state of a Target. The lock of the Monitor guards it.
 type target struct {
 	Target
-	// call is true for the service of a call step, and false for that of a sink.
+	// call is true for a service that an operator calls, and false for one that a sink delivers to.
 	call bool
 	// stop ends the probes. It is nil while none run.
 	stop context.CancelFunc
@@ -95,8 +96,8 @@ func (t *target) noteDelay() {
 }
 
 // noteFailure records a failed probe, and reports whether the outage has just become lasting. That
-// takes two failures in a row, and no success for timeout. One failure is never enough, because the
-// probe may have outlasted the outage.
+// takes two failures in a row, and no success for timeout. One failure is never enough: a probe
+// can hang until its own timeout, and fail when the target is already back.
 func (t *target) noteFailure(err error, timeout time.Duration) bool {
 	repeated := t.err != nil
 	if !repeated {

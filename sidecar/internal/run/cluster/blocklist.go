@@ -18,8 +18,9 @@ import (
 // their first commit is therefore excluded for a while. One failure proves little, because a killed
 // instance makes others fail too.
 
-// The first exclusion lasts minExclusion. It grows up to maxExclusion each time that the others
-// have made progress without the instance, because they pause whenever it is tried again.
+// The first exclusion lasts minExclusion. If the instance fails again after the others have made
+// progress without it, the period triples, up to maxExclusion. It grows because each new try
+// restarts the attempt, which interrupts the working instances.
 const minExclusion, maxExclusion = time.Minute, 10 * time.Minute
 
 // blocklist holds the instances that are excluded for a while. Any goroutine may use it.
@@ -108,7 +109,7 @@ func (u *blocklist) reason(instance string) string {
 }
 
 // stepDownAfter is the number of consecutive local failures after which another instance should
-// coordinate. It may be able to reach Kafka.
+// coordinate. The cause may be limited to this machine, as when only it cannot reach Kafka.
 const stepDownAfter = 2
 
 var errStepDown = errors.New("two consecutive attempts failed on this coordinator; transferring leadership")
@@ -157,7 +158,9 @@ func suspect(coordinator string, err error) (instance, namedBy string) {
 		return link.Instance, ""
 	case errors.As(err, &slow) && slow.Instance != coordinator:
 		return slow.Instance, ""
-	case errors.As(err, &lost): // it may be back at once, and lost again as soon as it gets work
+	// A disconnected instance counts too. It may reconnect at once, and be lost again each time that
+	// it gets work.
+	case errors.As(err, &lost):
 		return lost.Instance, ""
 	// No worker is to blame for an error of the coordinator, for an error that needs an
 	// administrator, or for transactions that another process has fenced.

@@ -18,6 +18,9 @@ import (
 // This file has what the coordinator needs from the cluster: the workers for an attempt, the
 // replication of its steps through Raft, and the decision to end an attempt so that the subtasks
 // can be divided anew.
+//
+// The field other of a remote is true if that instance has another revision. In a memberStatus, it is
+// true if the instance cannot take part for any reason; see members.go.
 
 // Owner returns the ID that stands for this cluster in the name of a run, which identifies an
 // attempt in the checkpoint store (checkpoint.NewRun). All attempts with one owner are numbered in
@@ -39,7 +42,7 @@ func (c *Node) SelectWorkers(ctx context.Context) (worker.Team, error) {
 	if len(c.expected()) > 0 {
 		c.opts.Status.SetState(jobstatus.Recovering, "waiting for other instances")
 	}
-	wait := c.settings.Wait - c.waited
+	wait := c.settings.Wait - c.waited // a new leader may have spent a part of cluster.wait already
 	c.waited = 0
 	others, err := c.gatherWorkers(ctx, wait, func(here []*remote) bool {
 		return allConnected(c.expected(), memberStatuses(here, team.Workers))
@@ -57,8 +60,9 @@ func (c *Node) SelectWorkers(ctx context.Context) (worker.Team, error) {
 		limit++
 	}
 
-	// If moves are planned, the state that each instance holds decides, and may leave the
-	// coordinator without subtasks. Otherwise the workers of the last attempt come first.
+	// If state is preloaded before subtasks move (moves.go), the workers are picked by the state files
+	// that each instance has, and the coordinator may get no subtasks. Otherwise pickHolders picks
+	// none, and the workers of the last attempt are preferred.
 	excluded := view.Excludes(c.port.Instance())
 	picked := c.pickHolders(&team, others, here, !excluded)
 	if len(picked) > 0 {

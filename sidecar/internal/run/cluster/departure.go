@@ -24,9 +24,9 @@ var errStopping = errors.New("shutdown was requested before the attempt began")
 // processed are committed.
 func (c *Node) stopsSettled() bool { return c.opts.Shutdown.Requested() && c.opts.Host.Settled() }
 
-// gather waits until enough accepts the connected instances or wait has elapsed, and returns them.
-// It gives up with errStopping once a shutdown is requested and all records that this instance has
-// processed are committed.
+// gather returns the connected instances once the predicate enough is true for them, or after the
+// duration wait. It gives up with errStopping once a shutdown is requested and all records that this
+// instance has processed are committed.
 func (c *Node) gather(ctx context.Context, wait time.Duration, enough func([]*remote) bool) ([]*remote, error) {
 	all, err := c.registry.gather(ctx, wait, func(here []*remote) bool { return c.stopsSettled() || enough(here) })
 	if err == nil && c.stopsSettled() {
@@ -35,10 +35,10 @@ func (c *Node) gather(ctx context.Context, wait time.Duration, enough func([]*re
 	return all, err
 }
 
-// gatherWorkers waits until enough accepts the connected instances, and returns them. It also waits
-// for a majority that stays, and for the instances' first reports on their services. If that
-// majority is gone, this instance loses its leadership meanwhile. The wait is bounded because a
-// voter need not be connected.
+// gatherWorkers is gather with a second wait: until the voters that stay are a majority, and each
+// instance has sent its first report on the services that it can reach. If the voters of such a
+// majority have stopped, this instance loses its leadership during that wait. The wait has a limit,
+// because a voter may take part in Raft without being connected to the coordinator as an instance.
 func (c *Node) gatherWorkers(ctx context.Context, wait time.Duration, enough func([]*remote) bool) ([]*remote, error) {
 	c.needsMajority.Store(true)
 	canBegin := func(here []*remote) bool {
@@ -82,9 +82,9 @@ func (c *Node) releaseSpares() (stop func()) {
 		for {
 			all, changed := c.registry.present()
 			for _, m := range all {
-				// Release a leaving instance that has no part in an attempt, unless an attempt
-				// needs its vote. m.leaves comes first, so that majorityStays already counts m as
-				// leaving.
+				// Release a leaving instance that has no part in an attempt (m.present is nil),
+				// unless an attempt needs its vote. m.leaves comes first, so that majorityStays
+				// already counts m as leaving.
 				if m.leaves() && m.present() == nil && (!c.needsMajority.Load() || c.majorityStays(all)) {
 					m.releaseIfLeaving()
 				}
@@ -103,8 +103,9 @@ func (c *Node) releaseSpares() (stop func()) {
 	}
 }
 
-// resign ends the term of a coordinator that stops. result is a gracefulStop or a failure. If
-// other instances stay, this one remains until one of them has taken over.
+// resign ends the term of a coordinator that stops. result is a gracefulStop or a failure. It
+// first waits until each instance knows that the last attempt is drained (rule 3 above). If other
+// instances stay, this one remains until one of them has taken over.
 func (c *Node) resign(ctx context.Context, result error) {
 	all, _ := c.registry.present()
 	for _, m := range all {

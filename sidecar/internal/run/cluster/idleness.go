@@ -6,8 +6,9 @@ import (
 )
 
 // A partition that stays quiet for some time counts as idle, and no longer holds the watermark
-// back. Its idleness tells how long it has been quiet. A drained attempt passes that on to the next
-// one, so that a rebalance does not start the wait again.
+// back. "Idleness" here is the length of time for which each partition has been quiet so far. A
+// drained attempt passes these times on to the next attempt. Without them, each rebalance would
+// start the idle timeout again, and delay the watermark.
 
 // KeepIdleness passes the idleness at a final checkpoint to every instance, because any of them may
 // coordinate the next attempt.
@@ -16,14 +17,15 @@ func (c *Node) KeepIdleness(idleness control.Idleness) {
 
 	all, _ := c.registry.present()
 	for _, m := range all {
-		// A release that cannot preload does not know this message either.
+		// A release of Weir that is too old for preloads is also too old for the Idleness message.
 		if !m.cannotPreload() {
 			m.send(control.Message{Idleness: &idleness})
 		}
 	}
 }
 
-// Idleness returns what KeepIdleness was given for the checkpoint at manifest, or nil.
+// Idleness returns the idleness of the partitions at the checkpoint whose manifest has the given
+// name. It returns nil if this instance has none, or only that of another checkpoint.
 func (c *Node) Idleness(manifest string) []task.Idleness {
 	if kept := c.idleness.Load(); kept != nil && kept.Manifest == manifest {
 		return kept.Partitions

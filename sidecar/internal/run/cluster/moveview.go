@@ -21,7 +21,7 @@ type moveCandidate struct {
 
 // moveView is what the coordinator knows at one time.
 type moveView struct {
-	// Instances has the coordinator last.
+	// Instances lists the connected instances, followed by the coordinator itself.
 	Instances []moveCandidate
 	// Owners has the instance that runs each subtask, or ran it last.
 	Owners []string
@@ -59,7 +59,7 @@ func (in moveCandidate) current() []int { return in.Current }
 // works reports whether an instance runs subtasks.
 func (c moveView) works(id string) bool { return slices.Contains(c.Owners, id) }
 
-// assign returns the subtasks of each of members.
+// assign returns the subtasks that each instance would run if members were the job's workers.
 func (c moveView) assign(members []string) map[string][]int {
 	if len(members) == 0 {
 		return nil
@@ -69,14 +69,15 @@ func (c moveView) assign(members []string) map[string][]int {
 	})
 }
 
-// assignsLike reports whether both views have the same owners, candidates and holdings.
+// assignsLike reports whether both views have the same owners, the same instances that stay, and
+// the same state files on each instance. The planner then reuses its last result of standbys.
 func (c moveView) assignsLike(other moveView) bool {
 	return slices.Equal(c.Owners, other.Owners) &&
 		slices.Equal(c.ids(moveCandidate.stays), other.ids(moveCandidate.stays)) &&
 		reflect.DeepEqual(c.Holdings(), other.Holdings())
 }
 
-// gains returns the subtasks that would move to each of members.
+// gains returns the subtasks that would move to each instance if members were the job's workers.
 func (c moveView) gains(members []string) map[string][]int {
 	gains := map[string][]int{}
 	for id, subtasks := range c.assign(members) {

@@ -25,7 +25,8 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/run/worker"
 )
 
-// View shows an instance and its job. The instances send each other both.
+// View provides the two status documents that the instances exchange: a follower sends its own, and
+// the coordinator sends that of the whole job. It is unrelated to the views of a pipeline.
 type View interface {
 	// Own returns the status of this instance.
 	Own() jobstatus.Status
@@ -82,23 +83,29 @@ type Node struct {
 	check revisionCheck
 	// offers counts the transfers of the leadership to an unproven revision (transfer.go).
 	offers offers
-	// marked is true once the checkpoint store has the marker of revision in this term.
+	// marked is true once this instance has written its revision to the checkpoint store in this
+	// term. A cluster that is formed later reads it from there; see markRevision.
 	marked atomic.Bool
 	// store holds whether this instance has the job's checkpoint store (store.go).
 	store storeCheck
 	// failed counts the consecutive attempts that failed under this coordinator with no other
 	// instance to blame. The coordinating goroutine owns it.
 	failed int
-	// resigned is the result of a shutdown that began while this instance led, or nil.
+	// resigned is nil until this instance gives up the leadership because it is shutting down. It
+	// then holds the outcome of the shutdown: a gracefulStop or an error.
 	resigned atomic.Pointer[error]
 	// needsMajority is true from the selection of an attempt's workers until that attempt ends.
+	// Meanwhile a spare may leave only if a majority of the voters stays.
 	needsMajority atomic.Bool
 	moves         movePlanning
-	// stopping is true once AwaitPreloads was called.
+	// stopping is true once this instance, about to stop, has begun to wait for the others to
+	// preload its state (AwaitPreloads).
 	stopping atomic.Bool
-	// idleness is that of the last final checkpoint, or nil.
+	// idleness tells how long the partitions had been quiet at the last final checkpoint, or is
+	// nil. The next attempt continues from it, so that a rebalance does not restart the wait for an
+	// idle partition.
 	idleness atomic.Pointer[control.Idleness]
-	// removing is full while an instance is being removed.
+	// removing is a semaphore, which holds an element while an instance is being removed.
 	removing chan struct{}
 	// ended receives the reason why this instance ends: a gracefulStop or an error.
 	ended chan error
@@ -113,7 +120,9 @@ func (c *Node) Run(ctx context.Context, coordinate func(context.Context) error) 
 	g, ctx := errgroup.WithContext(ctx)
 	stop := context.AfterFunc(ctx, c.links.close)
 	defer stop()
-	serving, shut := context.WithCancel(context.WithoutCancel(ctx)) // the port is open until leadership is handed over
+	// The port outlives ctx and closes only when Raft has ended, because Raft needs it to hand over
+	// the leadership.
+	serving, shut := context.WithCancel(context.WithoutCancel(ctx))
 	g.Go(func() error { return c.port.Serve(serving) })
 	g.Go(func() error {
 		defer shut()
@@ -173,8 +182,8 @@ func (c *Node) led(ctx context.Context) bool { return c.await(ctx.Done()) }
 // elections. It does not wait during a shutdown.
 func (c *Node) awaitSuccessor() bool { return c.await(c.opts.Shutdown) }
 
-// await reports whether a leader is known within two election periods. It gives up early if given
-// is closed.
+// await reports whether a leader is known within two election periods. It gives up early if its
+// channel is closed.
 func (c *Node) await(given <-chan struct{}) bool {
 	return c.leads(given, func(leader string) bool { return leader != "" })
 }
@@ -185,8 +194,9 @@ func (c *Node) awaitLeaderChange(ctx context.Context, lost string) {
 	c.leads(ctx.Done(), func(leader string) bool { return leader != lost })
 }
 
-// leads waits up to two election periods until wanted accepts the leader, which is "" if there is
-// none. It gives up early if given is closed.
+// leads waits up to two election periods until the function wanted returns true for the current
+// leader, which is "" if there is none. It reports whether that has happened. It gives up early if
+// the channel is closed.
 func (c *Node) leads(given <-chan struct{}, wanted func(leader string) bool) bool {
 	timeout := time.NewTimer(2 * (c.settings.Heartbeat + c.settings.Election))
 	defer timeout.Stop()

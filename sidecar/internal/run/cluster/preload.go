@@ -16,8 +16,8 @@ import (
 // an instance's part of that: it follows the coordinator's orders, reports its progress, and delays
 // its own shutdown until the others are ready. moveplanner.go makes the decisions.
 
-// preloadPoll is how often an instance looks at the state of its preload. It divides the interval
-// of the heartbeats, to share their wake-ups.
+// preloadPoll is how often an instance looks at the state of its preload. The interval of the
+// heartbeats is a multiple of it, so that an idle process wakes up once for both.
 const preloadPoll = 125 * time.Millisecond
 
 // preloaded returns this instance's report of the state files that it has. onDisk lists the
@@ -28,8 +28,8 @@ func (c *Node) preloaded(onDisk []int) control.Preloaded {
 	return report
 }
 
-// reportPreloads passes the report of this instance to send. The returned function does that again
-// after each change, until ctx ends.
+// reportPreloads calls the function send with the report of this instance. The returned function
+// calls it again after each change, until ctx ends.
 func (c *Node) reportPreloads(ctx context.Context, send func(control.Preloaded)) (watch func()) {
 	// Directories matter only until the next attempt here, which removes those that it does not use.
 	attempt, onDisk := c.opts.Status.Attempt(), c.opts.Host.Preloads().OnDisk()
@@ -90,7 +90,8 @@ func (c *Node) AwaitPreloads(ctx context.Context) {
 	tick := time.NewTicker(preloadPoll / 4)
 	defer tick.Stop()
 
-	// The leave of another instance restarts the job, and may take an election.
+	// When another instance leaves, the job restarts and may need an election. So the job counts as
+	// down only if this instance has run no subtasks for longer than such a restart takes.
 	restart := 2*(c.settings.Heartbeat+c.settings.Election) + c.settings.MemberTimeout
 	worked := time.Now()
 	for {
@@ -100,8 +101,8 @@ func (c *Node) AwaitPreloads(ctx context.Context) {
 			return
 		}
 
-		// An instance whose subtasks have moved only waits for its turn to leave. A restore counts
-		// as work, however long it takes.
+		// The wait goes on for as long as this instance runs or restores its subtasks. Once they have
+		// moved away, it waits for the coordinator's permission for at most the time of a restart.
 		owns := slices.Contains(order.Owners, c.port.Instance())
 		if owns && c.opts.Host.Deployed() {
 			worked = time.Now()

@@ -11,10 +11,13 @@ import (
 )
 
 // readiness tells whether this instance is fully part of the job. A rolling restart waits for that
-// before it takes down the next instance. An instance with another revision than the job is ready
-// once it votes and its revision could take over. A roll therefore continues only in that case.
-// Once that revision has a majority, the instance waits for the takeover. Otherwise the roll would
-// stop the old instances, to which a failed takeover returns the job.
+// before it takes down the next instance.
+//
+// An instance with a new revision is ready once it is a voter and has checked that its revision
+// could continue the job (see verdict). A revision that fails the check therefore halts the roll.
+// Once the new revision has a majority, the instance is not ready until the job has switched to
+// that revision and committed a checkpoint. If the switch fails, the job returns to the instances
+// with the old revision, so the roll must not stop them earlier.
 type readiness struct {
 	id string
 	// raft is the cluster as this instance has it in its log.
@@ -30,7 +33,8 @@ type readiness struct {
 	revision string
 	// check tells whether the revision of this instance could continue the job.
 	check verdict
-	// store is nil if the checkpoint store is known to be that of the job.
+	// store is nil if this instance is known to use the job's checkpoint store. Otherwise it says why
+	// that is not known.
 	store error
 }
 
@@ -42,8 +46,9 @@ func (c *Node) readiness(attempt record.Attempt) readiness {
 	}
 }
 
-// lacks returns why the instance is not ready, or "". The job's status must show the instance in
-// its final role, and a checkpoint committed since it joined.
+// lacks returns why the instance is not ready, or "". The job's status must show the instance as
+// a worker of the current attempt, or as a spare that is not about to get subtasks. It must also
+// show a checkpoint that was committed after the instance joined.
 func (s readiness) lacks(job *jobstatus.Status) string {
 	if lacks := s.lacksVote(); lacks != "" {
 		return lacks
@@ -80,7 +85,8 @@ func (s readiness) lacks(job *jobstatus.Status) string {
 	return ""
 }
 
-// lacksState returns the progress of a spare for whose download a move waits, or "".
+// lacksState returns why a spare is not ready while it preloads the state of subtasks that are to
+// move to it. The text gives the progress of the download. In any other case the result is "".
 func (s readiness) lacksState(job *jobstatus.Status) string {
 	p := job.Peers.Preload
 	if p == nil || !p.Move || memberOf(s.id, job).Role != jobstatus.RoleSpare {
@@ -107,8 +113,9 @@ func workers(job *jobstatus.Status) (n int) {
 	return n
 }
 
-// subtasks counts the subtasks of the job. They follow the coordinator's cluster.expect and
-// parallelism, which differ from this instance's during a roll that changes them.
+// subtasks counts the subtasks of the job. Their number depends on the coordinator's settings
+// cluster.expect and parallelism. During a roll that changes those settings, this instance's own
+// settings would give another number.
 func subtasks(job *jobstatus.Status) (n int) {
 	for _, m := range job.Members {
 		n += len(m.Subtasks)
@@ -124,7 +131,9 @@ func (s readiness) lacksVote() string {
 		if of.Voter {
 			voters++
 		}
-		if of.Instance == s.id { // twice while a new disk takes the place of an old one
+		// While an instance with a new disk replaces its former self, it has two entries. It counts as
+		// a voter only if both are voters.
+		if of.Instance == s.id {
 			is, votes = true, votes && of.Voter
 		}
 	}

@@ -114,7 +114,7 @@ func (m *remote) receive(msg control.Message) error {
 		s.setReady()
 	case msg.Report != nil:
 		if s.ctx.Err() == nil {
-			_ = s.report(s.ctx, *msg.Report) // where that fails the attempt has ended
+			_ = s.report(s.ctx, *msg.Report) // it fails only if the attempt has ended
 		}
 	case msg.Failed != nil:
 		s.fail(&failure.RemoteError{Fault: msg.Failed.Fault})
@@ -238,8 +238,9 @@ func (m *remote) Flush(n record.CheckpointID) {
 	}
 }
 
-// Drained implements worker.Worker. Close passes the fact on, unless the instance runs a release
-// that does not know it.
+// Drained implements worker.Worker. Close then tells the instance that the attempt was drained
+// (End.Drained). A release before LevelHandover does not understand that field and would never
+// confirm it, so it is not told.
 func (m *remote) Drained() { m.present().drained = m.level >= peer.LevelHandover }
 
 // Close implements worker.Worker. It queues the End of the attempt under the lock, so that the
@@ -271,8 +272,9 @@ func (m *remote) confirm() {
 	}
 }
 
-// awaitConfirmation waits until the instance knows that its last attempt is drained, or is gone.
-// The end of the term would discard the message.
+// awaitConfirmation waits until the instance knows that its last attempt is drained, or is gone. A
+// coordinator calls it before it resigns, because the end of its term would discard an End message
+// that is still queued.
 func (m *remote) awaitConfirmation(ctx context.Context) {
 	m.mu.Lock()
 	confirmed := m.mu.confirmed
@@ -287,7 +289,8 @@ func (m *remote) awaitConfirmation(ctx context.Context) {
 	}
 }
 
-// awaitsReport reports whether the first report on the instance's services is in flight.
+// awaitsReport reports whether the instance has yet to send its first report of the services that
+// it can reach. It gets no subtasks until then. A release before LevelHandover never sends one.
 func (m *remote) awaitsReport() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -304,8 +307,10 @@ func (m *remote) outages() outages {
 	return m.mu.services.Outages
 }
 
-// probes returns the results of the instance. An older version reports only failures of services.
-// It has another plan version, so it never shares an attempt with this one.
+// probes returns the instance's latest results of testing whether it can reach the services,
+// brokers and destinations of the job. An older release sends only its outages of services, which
+// are converted here. Such a release has another version of the plan format, so it never runs in
+// one attempt with this instance.
 func (m *remote) probes() (results probe.Results) {
 	m.mu.Lock()
 	report := m.mu.services
@@ -352,7 +357,8 @@ func (m *remote) endJob(f control.Fault) {
 	}
 }
 
-// look stores a status that the instance has sent.
+// look stores a status that the instance has sent. It calls m.changed if the instance now reports
+// another verdict on whether its revision could continue the job; see check.go.
 func (m *remote) look(text []byte) error {
 	m.mu.Lock()
 	previous := m.mu.view
@@ -385,7 +391,8 @@ func (m *remote) fillSpare(s *jobstatus.Status) {
 	defer m.mu.Unlock()
 	s.Views = append(s.Views, m.mu.view.Views...)
 	if len(m.mu.view.Subtasks) > 0 {
-		return // the spare's last status is of an earlier attempt
+		// A spare has no subtasks, so this status is from an earlier attempt, and is stale.
+		return
 	}
 	for _, service := range m.mu.view.Services {
 		s.AddService(service)

@@ -12,10 +12,11 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/run/worker"
 )
 
-// An instance may be unable to reach a service, a broker or a destination that the others reach.
-// Each instance therefore probes those targets, and reports the results to the coordinator. The
-// coordinator compares them by the rule of package probe, and moves subtasks away from an instance
-// that is cut off.
+// An instance may be unable to reach a broker, a destination, or an external service that the
+// pipeline calls, although the others reach it. Each instance therefore probes those targets, and
+// reports the results to the coordinator. The coordinator compares them by the rule of package
+// probe, and moves subtasks away from an instance that is cut off. An instance's results are Sound if
+// no target fails or is on probation after a failure.
 
 // outages are the services that one instance cannot reach.
 type outages []control.Outage
@@ -34,7 +35,8 @@ func (c *Node) ownProbes() probe.Results {
 // stalled reports whether the job has been stalled for long enough to justify a move.
 func (c *Node) stalled() bool { return c.progress.Stalled(c.settings.ServiceTimeout / 2) }
 
-// available reports whether m could run subtasks, apart from the results of its probes.
+// available reports whether m could run subtasks, apart from the results of its probes. m.other
+// is true if m has another revision.
 func (c *Node) available(m *remote) bool {
 	return !m.other && !m.leaves() && !m.awaitsReport() && c.registry.blocklist.reason(m.id) == ""
 }
@@ -43,7 +45,9 @@ func (c *Node) available(m *remote) bool {
 // could run subtasks.
 func (c *Node) compare(here []*remote) probe.Cluster {
 	state, own := c.raft.State(), c.port.Instance()
-	owners := c.opts.Status.Assignment() // a coordinator also takes part without subtasks
+	// A coordinator takes part in its attempt even without subtasks, so the assignment must tell
+	// whether it has any.
+	owners := c.opts.Status.Assignment()
 	works := tookPart(own, state) && (owners == nil || slices.Contains(owners, own))
 
 	view := probe.Cluster{own: {Probes: c.ownProbes(), Works: works}}
@@ -67,8 +71,8 @@ func (c *Node) moveReason(team worker.Team, here []*remote) string {
 }
 
 // lacksTarget reports whether the spare m cannot reach something that the job needs, or has not
-// reported yet. The job does not restart for such a spare. A spare with another revision may have
-// the same outages as the running instances, because that revision may be the fix for them.
+// reported yet. The job does not restart for such a spare. For a spare with another revision, an
+// outage that the running instances have too does not count, because that revision may be its fix.
 func (c *Node) lacksTarget(m *remote, here []*remote) bool {
 	switch {
 	case m.awaitsReport():

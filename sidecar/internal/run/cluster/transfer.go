@@ -17,14 +17,22 @@ import (
 
 // The job runs the pipeline of its coordinator. A leader therefore asks revision.Choose before each
 // attempt and during it, and transfers the leadership if the answer is another revision.
+//
+// An instance whose revision differs from the coordinator's tests whether that revision could
+// continue the job. This file calls that test the check; see verdict.
 
 var errTransfer = errors.New("the job continues with another revision of the pipeline; transferring leadership")
 
 // beginTerm decides whether a new leader may run the job with its own revision. It returns a
 // *raftcoord.HandOverError if another revision should run.
 //
-// The leader begins at once if it has the chosen revision, and either has run the last attempt or
-// has just been nominated. It also does if no revision is recorded and it has run the last attempt.
+// The leader begins at once in three cases:
+//
+//   - It has the chosen revision, and was a worker of the last attempt.
+//   - It has the chosen revision, which is not proven yet. An earlier leader has then just chosen
+//     that revision; see nominate.
+//   - The Raft log records no revision, and the leader was a worker of the last attempt.
+//
 // Any other leader first waits for the other members, to learn which revisions they have.
 func (c *Node) beginTerm(ctx context.Context) error {
 	c.waited = 0
@@ -55,7 +63,8 @@ func (c *Node) beginTerm(ctx context.Context) error {
 }
 
 // ranLastAttempt reports whether this process, and not an earlier one with its ID, was a worker of
-// the last attempt. A process that has run any attempt was alive when the last one began.
+// the last attempt. The Raft log lists only IDs. But a process that has run any attempt, as
+// coordinator or follower, was started before the last attempt began, so the ID there is its own.
 func (c *Node) ranLastAttempt(state raftcoord.State) bool {
 	return tookPart(c.port.Instance(), state) && (c.coordinated > 0 || c.follower.current() != nil)
 }
@@ -89,9 +98,12 @@ func (c *Node) awaitMembers(ctx context.Context, state raftcoord.State) ([]*remo
 	})
 }
 
-// guessRevision returns the revision of the last attempt if its coordinator kept no record, and ""
-// if no connected worker of that attempt has another revision than this instance. Workers may have
-// been restarted with another file since. The guess prefers those that still run an older version.
+// guessRevision guesses the revision of the last attempt from its connected workers. It is needed
+// if that attempt's coordinator ran an old release of Weir, which records no revision.
+//
+// A worker may since have been restarted with another pipeline, so the best evidence is a worker
+// that still runs such an old release. The next best is one with another revision than this
+// instance. Workers that have failed the check do not count. Without evidence, the result is "".
 func guessRevision(state raftcoord.State, all []*remote) (guess string) {
 	for _, m := range all {
 		older := m.level < peer.LevelRevisions
@@ -112,7 +124,8 @@ func (c *Node) survey(all []*remote) revision.Cluster {
 }
 
 // takesOver reports whether the job switches to the revision of m once the checks of that revision
-// have passed. It does not wait for their results, because m knows its result before the leader does.
+// have passed. It assumes that they pass, because m learns its result before the leader does. In
+// between, m would otherwise report itself ready, and the roll would go on; see readiness.
 func (c *Node) takesOver(m *remote, all []*remote) bool {
 	view := c.compare(all)
 	passes := func(o *remote) bool { return o == m || o.revision == m.revision && view.SharesOutages(o.probes()) }
@@ -122,7 +135,7 @@ func (c *Node) takesOver(m *remote, all []*remote) bool {
 // surveyAssuming describes the cluster for revision.Choose. It assumes that the instances which
 // passes selects could run the job and reach their services. Instances that are stopping, this one
 // included, are left out. Another instance can lead if it is a voter, is not on the blocklist, and
-// its revision has not used up its offers (see maxOffers).
+// its revision has not been given the leadership too often in vain (see maxOffers).
 func (c *Node) surveyAssuming(all []*remote, passes func(*remote) bool) revision.Cluster {
 	raft, own := c.raft.Status(), c.port.Instance()
 	view := revision.Cluster{Record: revision.Stored(raft.State), Leader: own}
@@ -141,8 +154,8 @@ func (c *Node) surveyAssuming(all []*remote, passes func(*remote) bool) revision
 			continue
 		}
 		// An instance with a new revision cannot work before its check has a result and its
-		// services are up. Until then it counts as connecting. That does not apply to the current
-		// revision, or to the one that has made the last checkpoint.
+		// services are up. Until then it counts as connecting. A revision is new here if it is
+		// neither the current one nor the one that has made the last checkpoint.
 		starting := m.checking() || m.other && c.lacksTarget(m, all)
 		fitness := m.verdict().fitness()
 		if passes(m) {
@@ -200,10 +213,12 @@ func (c *Node) transfer(ctx context.Context, view revision.Cluster) error {
 
 // nominate prepares the transfer of the leadership to the instance next. It records that instance's
 // revision as the chosen one. It also registers an attempt that never runs, whose workers are the
-// instances with that revision. The next leader then waits for exactly those instances. A leader of
-// version 3763dbf keeps the leadership only if it is such a worker.
+// instances with that revision. The next leader then waits for exactly those instances. The attempt
+// also serves a next leader that runs Weir 0.1.0, which keeps the leadership only if it is a worker
+// of the last attempt.
 //
-// A revision with too few instances is not recorded, so that its leader waits in awaitMajority.
+// A revision that lacks a majority of cluster.expect is not recorded. Its leader would otherwise
+// begin at once, instead of waiting in awaitMajority.
 func (c *Node) nominate(ctx context.Context, view revision.Cluster, next revision.Instance) error {
 	state := c.raft.State()
 	// Nothing needs to be recorded for a worker of the last attempt that has the current revision.
@@ -219,8 +234,9 @@ func (c *Node) nominate(ctx context.Context, view revision.Cluster, next revisio
 	return c.registerRevision(ctx, next.Revision, a)
 }
 
-// registerRevision replicates the start of an attempt with the given revision. The record goes
-// first, so that it is valid at every point of the log.
+// registerRevision replicates the start of an attempt with the given revision. A revision record
+// expires when a later attempt than its own is registered (see revision.Stored). The new record
+// therefore precedes the attempt in the log, or there would be a moment without a valid record.
 func (c *Node) registerRevision(ctx context.Context, chosen string, a raftcoord.NewAttempt) error {
 	stored := revision.Stored(c.raft.State())
 	if err := c.Replicate(ctx, stored.With(chosen).Command(a.Attempt), a); err != nil {

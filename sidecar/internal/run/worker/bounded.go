@@ -19,7 +19,8 @@ import (
 // boundPoll is the time between two checks for the end of the input, or for a call of Flush.
 const boundPoll = 50 * time.Millisecond
 
-// flushes has the checkpoints of the last Flush that was requested, and of the last one that is done.
+// flushes tracks the calls of Flush by their checkpoint IDs. requested is that of the last call, and
+// done that of the last call whose results have reached the destinations.
 type flushes struct{ requested, done atomic.Int64 }
 
 // Flush implements Worker. It stops the wall clock of the operators (Seal), so that periodic timers
@@ -40,7 +41,8 @@ func (dep *Deployment) runBounded(ctx context.Context) (err error) {
 		case !exhausted && dep.consumer.Exhausted():
 			exhausted = true
 			err = dep.report(ctx, control.Report{Report: CheckpointRequest(dep.deploy.Attempt)})
-		// The coordinator has called Flush. acknowledge passes flush.done on with later checkpoints.
+		// The coordinator has called Flush. It learns that the wait is over from the acknowledgements
+		// of later checkpoints, to which Deployment.acknowledge adds flush.done.
 		case n > dep.flush.done.Load():
 			if err = dep.deliveries.AwaitDurable(ctx, dep.env.Kafka); err == nil {
 				dep.flush.done.Store(n)
@@ -53,8 +55,9 @@ func (dep *Deployment) runBounded(ctx context.Context) (err error) {
 }
 
 // CheckpointRequest returns a report that asks for a checkpoint, whichever barriers are under way.
-// The coordinator takes the field Checkpoint for the last barrier that the sender has seen, so the
-// request has the greatest possible number there.
+// The field Checkpoint normally has the last barrier that the sender has seen, and the coordinator
+// ignores the request if it has already triggered a later one. The greatest possible number prevents
+// that.
 func CheckpointRequest(n record.Attempt) task.Report {
 	return task.Report{Urgent: true, Attempt: n, Checkpoint: math.MaxInt64}
 }

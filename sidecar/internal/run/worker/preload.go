@@ -34,8 +34,8 @@ type preloadStore interface {
 	Read(ctx context.Context, location, digest string) (*checkpoint.Manifest, error)
 }
 
-// Preloader keeps a local cache of the committed files of the subtasks that this instance will or
-// may get. Any goroutine may call its methods.
+// Preloader keeps a local cache of the committed files of subtasks that may move to this
+// instance. Any goroutine may call its methods.
 //
 // The coordinator names those subtasks in an order (control.Preload). It delays a move, which hands
 // subtasks to another instance, until the receiver reports them as ready.
@@ -134,7 +134,8 @@ func (l *Preloader) ForRestore(store statestore.Fetcher) statestore.Fetcher {
 }
 
 // Report returns what the coordinator needs to know of the files on this disk. onDisk is a result
-// of OnDisk.
+// of OnDisk. In the report, Current has the subtasks of which the cache has a recent checkpoint, and
+// Partial those of which the disk may have some files.
 func (l *Preloader) Report(onDisk []int) (report control.Preloaded) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -236,8 +237,10 @@ func (l *Preloader) noteRound(order control.Preload, took time.Duration, err err
 	case err == nil:
 		l.mu.current = subtasks
 	case errors.Is(err, checkpoint.ErrNotFound) && order.Manifest != l.mu.order.Manifest && l.mu.behind < maxSlowRounds:
-		l.mu.err = nil // a newer checkpoint has replaced the file
-	// The rounds keep failing, or the cache was dropped, so the files cannot count as recent.
+		// A newer checkpoint has made the file obsolete, and it was deleted. That is no failure.
+		l.mu.err = nil
+	// The rounds keep failing, or the cache was dropped. It no longer has a recent checkpoint of any
+	// subtask.
 	case l.mu.behind >= maxSlowRounds || l.cache.Load() == nil:
 		l.mu.current = nil
 	}

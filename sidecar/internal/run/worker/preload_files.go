@@ -20,7 +20,8 @@ import (
 // longer wanted, checks the free disk space, and downloads the missing files.
 
 const (
-	// downloadsAtOnce is a quarter of what one store's restore uses, to leave room for checkpoints.
+	// downloadsAtOnce is a quarter of the parallel downloads that the restore of one store uses. That
+	// leaves bandwidth for the checkpoints of the running job.
 	downloadsAtOnce = 2
 	// The cache leaves a tenth of the disk free, or maxReserve if that is less.
 	reserveShare = 10
@@ -142,7 +143,7 @@ func (l *Preloader) drop() {
 
 	l.cache.Store(nil)
 	l.missing.Store(l.total.Load())
-	_ = l.scratch.Close() // the next scratch directory sweeps what stays
+	_ = l.scratch.Close() // statedir.NewScratch later deletes anything that is left
 	l.scratch = nil
 }
 

@@ -64,8 +64,9 @@ func (dep *Deployment) addCorrector(ctx context.Context, subtask int) (_ task.Co
 }
 
 // correctedOutput describes one topic for the corrector of a subtask, and opens the store in which
-// it keeps the topic's keys. index is that of the output in the plan. The store uses partitions as
-// its key groups, so the subtask owns the groups of the partitions that it writes.
+// it keeps the topic's keys. index is that of the output in the plan. The store files each key under
+// its partition number in place of a key group, so the subtask restores the groups of the partitions
+// that it writes.
 func (dep *Deployment) correctedOutput(
 	ctx context.Context, subtask, index int, c checkpoint.Correction,
 ) (o correct.Output, err error) {
@@ -74,6 +75,7 @@ func (dep *Deployment) correctedOutput(
 		Correction: c, Index: index, Use: topology.UseOf(s.Graph, c.Topic),
 		PartitionOf: s.Graph.SinkOf(c.Topic).PartitionOf,
 	}
+	// A replay beside the running job writes nothing. It shows its corrections to the Bystander.
 	if dep.env.Bystander != nil {
 		o.Preview = dep.env.Bystander.Correct
 	}
@@ -102,6 +104,8 @@ func (dep *Deployment) readOutputs(ctx context.Context) error {
 	}
 	defer client.Close()
 
+	// Lags keeps its notes in the job's checkpoint store. That is JobCatalog in a replay beside the
+	// job, whose Catalog has only scratch files.
 	lags := correct.Lags{Kafka: client.Cluster, Catalog: cmp.Or(dep.env.JobCatalog, dep.env.Catalog)}
 	fetch := correct.FetchWith(client, lags, dep.env.Settings.Logger)
 	g, ctx := errgroup.WithContext(ctx)

@@ -40,11 +40,13 @@ type states struct {
 	// corrected is the number of topics that have a store for a repair.
 	corrected int
 	// tailBytes is the size up to which changes of the state go to the coordinator's journal instead
-	// of being uploaded; see journalReserve.
+	// of being uploaded. The journal stores the small changes of all stores together, which saves
+	// requests; see journalReserve.
 	tailBytes int
 	// preloaded reads a file from the cache of the Preloader, or else from files.
 	preloaded statestore.Fetcher
-	// pool is where the stores get their files from while they are opened, in the directory scratch.
+	// pool supplies the files of the checkpoint while the stores are opened, from this disk if it has
+	// them. scratch is the temporary directory in which it keeps them. See findLocalFiles.
 	pool    *statestore.Pool
 	scratch *statedir.Scratch
 	// shared has the block cache of all stores. compression limits the CPU that they spend on
@@ -92,7 +94,7 @@ func (s *states) prefetch(ctx context.Context, subtasks []int) (stop func()) {
 }
 
 // dirs returns the directories of the current and former stores of all subtasks, except those in
-// scratch directories. The lease on state.dir keeps other processes out.
+// scratch directories. No other process can be using them, because this one has locked state.dir.
 func (s *states) dirs() []string {
 	return slices.Concat(slices.Collect(maps.Values(statedir.Stores(s.settings)))...)
 }
@@ -165,6 +167,9 @@ func (s *states) store(ctx context.Context, subtask, step int) (task.State, erro
 
 // openStore opens the store of the given name in a subtask. It restores the key groups for which
 // owns is true.
+//
+// Two options decide how many changes go to the journal. Only S3 charges for each request
+// (FreeRequests). In a directory, each file costs fsyncs instead, which Volume helps to save.
 func (s *states) openStore(
 	ctx context.Context, subtask int, name string, owns func(record.KeyGroup) bool,
 ) (task.State, error) {
@@ -254,14 +259,17 @@ func spillsOf(p *topology.Plan, g *topology.Graph) (names []string) {
 // file of its own.
 //
 // The coordinator's instance may hold each tail three times: in its store, in the journal, and in a
-// file that is being uploaded. The memory limit already allows one and a half times the size of the
-// cache, so reserving twice the size of the tails is enough.
+// file that is being uploaded. The memory limit counts each byte of the cache as one and a half, so
+// reserving twice the size of the tails covers all three copies.
+//
+// The coordinator derives tailBytes from its own state.cache, which may be larger than that of this
+// instance. The reserve is therefore limited to an eighth of the local cache.
 func (s *states) journalReserve() int64 {
 	if s.settings.State.Backend != statestore.Pebble {
 		return 0
 	}
 	tails := int64(s.tailBytes) * int64(plans.KeyedSteps(s.plan)*s.plan.Subtasks)
-	return min(2*tails, s.settings.State.Cache/8) // the coordinator may have a larger cache
+	return min(2*tails, s.settings.State.Cache/8)
 }
 
 // stores is the number of stores that share the cache.
@@ -362,8 +370,8 @@ type snapshot struct {
 func (s *snapshot) Small() bool { return s.frozen.Small() }
 
 // Persist implements task.Snapshot. It uploads the snapshot, and notes its size and its files for
-// the status and for replaceLostFiles. If the local store itself has failed, the error wraps
-// task.ErrStateLost.
+// the status and for replaceLostFiles, which uploads a file again if the checkpoint store loses it.
+// If the local store itself has failed, the error wraps task.ErrStateLost.
 func (s *snapshot) Persist(ctx context.Context) (h record.StateHandle, err error) {
 	what := fmt.Sprintf("the state of operator %s in subtask %d at checkpoint %d",
 		s.state.operator, s.state.subtask, s.checkpoint)

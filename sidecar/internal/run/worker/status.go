@@ -53,7 +53,8 @@ func (dep *Deployment) fillSources(to *jobstatus.Status, partitions []consumer.P
 			Source: p.Source, Topic: p.Topic, Partition: p.Partition, Position: p.Fetched,
 			HighWatermark: p.HighWatermark, Records: p.Records, Bytes: p.Bytes, FetchOverdue: p.Overdue,
 		}
-		// In a bounded run, HighWatermark is the offset at which the run ends, and must stay so.
+		// p.HighWatermark is from the last fetch, and dep.ends may have listed a later one since. In a
+		// bounded run, however, it is the offset at which the run ends, and must stay so.
 		if dep.env.Settings.Until == "" {
 			s.HighWatermark = dep.ends.atLeast(p.Topic, p.Partition, p.HighWatermark)
 		}
@@ -63,7 +64,7 @@ func (dep *Deployment) fillSources(to *jobstatus.Status, partitions []consumer.P
 			if longest.Err == nil || p.Stall.Since.Before(longest.Since) {
 				longest, longestAt = p.Stall, len(to.Sources)
 			}
-		case p.Stall.Unserved:
+		case p.Stall.Unserved: // the next record is committed, but the broker does not return it
 			s.UnservedSeconds = seconds
 		case !p.Stall.Since.IsZero():
 			s.TransactionWaitSeconds = seconds

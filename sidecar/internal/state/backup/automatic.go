@@ -10,9 +10,9 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 )
 
-// A job keeps its newest minAutomatic automatic savepoints. It keeps further ones for automaticPeriod,
-// while all together stay within maxAutomatic and automaticBytes. That is half of the size for which
-// a checkpoint store in Kafka is meant.
+// A job keeps its newest minAutomatic automatic savepoints. It keeps further ones for
+// automaticPeriod, while all together stay within maxAutomatic and automaticBytes. automaticBytes
+// is half of the 10 GB that a checkpoint store in Kafka is designed to hold.
 const (
 	minAutomatic, maxAutomatic = 3, 50
 	automaticPeriod            = 7 * 24 * time.Hour
@@ -21,7 +21,8 @@ const (
 
 // PruneAutomatic deletes the oldest automatic savepoints, except those from which a requested
 // rollback or rebuild is to start. origin names the savepoint from which the job's last committed
-// checkpoint descends, and may be nil. It tells whether a rollback has already been carried out.
+// checkpoint descends, and may be nil. It shows whether a requested rollback has already been
+// carried out, and so no longer needs its savepoint.
 func PruneAutomatic(ctx context.Context, c *checkpoint.Catalog, origin *checkpoint.Origin, log *slog.Logger) error {
 	names, err := c.AutomaticNames(ctx)
 	if err != nil || len(names) <= minAutomatic {

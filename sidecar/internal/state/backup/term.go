@@ -14,19 +14,20 @@ import (
 )
 
 const (
-	// cacheBytes is the state cache of an export. Package config reserves twice as much for it.
+	// cacheBytes is the size of the state cache with which ops.Export copies a checkpoint into a
+	// savepoint. Package config reserves twice as much for it.
 	cacheBytes = 16 << 20
-	// commitPoll is the time between two looks for a new commit.
+	// commitPoll is the time between two checks for a newly committed checkpoint.
 	commitPoll = 250 * time.Millisecond
-	// checkpointTries is the number of looks for a usable checkpoint before a round fails.
+	// checkpointTries is the number of such checks for a usable checkpoint before a round fails.
 	checkpointTries = 40
 	// overduePause is the time to the next round while a savepoint is overdue. That is so if the job
 	// has not committed since the last savepoint, or if writing it took longer than the interval.
 	overduePause = 10 * time.Second
 )
 
-// term is the schedule during one period in which this instance coordinates. Any goroutine may use
-// the field progress. One goroutine owns the other fields.
+// term runs the savepoint schedule for one period in which this instance is the coordinator, like a
+// term of office. Any goroutine may use the field progress. One goroutine owns the other fields.
 type term struct {
 	settings   *settings.Settings
 	lastCommit func() (checkpoint.Ref, error)
@@ -154,8 +155,9 @@ func (t *term) save(ctx context.Context, ref checkpoint.Ref, newest *checkpoint.
 	switch {
 	case err != nil:
 		return nil, err
-	// The job has committed nothing since the newest savepoint. Both the number and the time of the
-	// checkpoint must show that, so a later checkpoint with a lower number is still saved.
+	// The job has committed nothing since the newest savepoint, which is therefore still up to
+	// date. The number of the checkpoint alone does not prove that: a checkpoint with a lower
+	// number that was created later must still be saved.
 	case newest != nil && m.Checkpoint <= newest.Checkpoint && !m.Created.After(newest.Taken):
 		t.progress.setNewest(nameOf(newest), began)
 		return newest, nil

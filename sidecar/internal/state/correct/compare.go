@@ -4,7 +4,8 @@ import "github.com/weirstream/weir/record"
 
 // This file applies the records that are read back from the output topic to the entries of their
 // keys. These are steps 2 and 3 of the package comment. Afterward, each entry tells which row the
-// topic has and which row it should have.
+// topic has and which row it should have. entry.go defines the flags of an entry, and spans.go the
+// offset ranges Before and Again.
 
 // compare notes a chunk of the topic's records in their entries, and advances the reading position.
 // The meaning of a record depends on whether it was written before or after the savepoint.
@@ -73,7 +74,7 @@ func (p *partition) compareSince(r *record.Record, isForeign bool) error {
 // replay has a result for the key. A key without an entry needs no correction.
 func (p *partition) compareBefore(r *record.Record) error {
 	e, err := p.get(r.Key)
-	// A live key already has its right row.
+	// A key that the job has written since the replay (live) already has its right row.
 	if err != nil || e.flags == 0 || e.is(live) {
 		return err
 	}
@@ -103,7 +104,9 @@ func (p *partition) confirm(r *record.Record) error {
 		return err
 	}
 
-	e.flags &^= confirmed // another replica may still have a later record
+	// The second reading may come from another replica, which still has a later record of the key.
+	// Such a record withdraws the confirmation.
+	e.flags &^= confirmed
 	if r.Offset == e.offset {
 		e.flags |= confirmed
 	}

@@ -66,8 +66,9 @@ func shapeOf(text string) string {
 // protects reports whether the row of a key must stay as it is, because it may be older than the
 // horizon. want is the row that the correction would write.
 //
-// A timestamp in the topic may be that of an earlier correction. It can show that a row is old,
-// but never that the replay had its input.
+// An earlier correction may have written an old row again, with a new timestamp. So a timestamp in
+// the topic before the horizon shows that a row is old, but a later one does not show that the
+// replay had the row's input.
 func (p *partition) protects(key []byte, e *entry, want *record.Record) bool {
 	h := p.topic.horizon
 	if h == (horizon{}) || p.Rewriting { // a rewrite changes no row
@@ -84,8 +85,8 @@ func (p *partition) protects(key []byte, e *entry, want *record.Record) bool {
 	// The replay has no result for the key, and the key's last record is older than the horizon.
 	case e.is(early):
 		return true
-	// No key of this topic has a time. If the replay lacks input, Correction.Partial keeps the row,
-	// so the horizon need not.
+	// No key of this topic has a time. The row needs no protection here: if the replay lacks input,
+	// Correction.Partial is set, and decide then leaves every key without a result alone.
 	case h.Last == "":
 		return false
 	}

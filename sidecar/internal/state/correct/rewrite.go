@@ -5,9 +5,10 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// A database can take two keys for one row, as '070' and '70' in an integer column. They may be in
-// different partitions, so the tombstone of one can arrive after the row of the other. Once the
-// database has all tombstones, a second pass therefore writes the last row of each key again.
+// A database can treat two different Kafka keys as the same row, such as '070' and '70' in an
+// integer column. They may be in different partitions, so the tombstone of one can arrive after the
+// row of the other, and delete it. Once the database has all tombstones, a second pass therefore
+// writes the last row of each key again.
 
 // entriesTable names the table with the entries of the current pass.
 func (o *Output) entriesTable() string {
@@ -17,7 +18,8 @@ func (o *Output) entriesTable() string {
 	return "entries"
 }
 
-// beginRewrite makes the whole partition unread if the second pass is due.
+// beginRewrite starts the second pass if it is due (RewriteTo is set) and has not begun. The
+// partition is then read again from its start.
 func (p *partition) beginRewrite() {
 	if p.topic.RewriteTo == nil || p.Rewriting {
 		return

@@ -9,8 +9,10 @@ import (
 // Once a partition is fully read back, the subtask goes through its listed keys, and writes the
 // wanted row of each key whose row in the topic differs. This is step 4 of the package comment. A
 // key is left alone and counted if its right row is unknown, or if another producer may own it.
+// entry.go defines the flags of a key, such as live and replayed, and spans.go defines the offset
+// ranges Before and Again.
 
-// sweepBytes is the size of the corrections at which a step ends.
+// sweepBytes is the size of the corrections at which one call of sweep ends.
 const sweepBytes = 256 << 10
 
 // sweep takes up to a page of keys from the list, and adds their corrections to out. Once out has
@@ -80,14 +82,17 @@ func (p *partition) correct(key []byte, now int64, out *record.Batch) error {
 //
 // A result of the replay is written if the topic has another row, or if its row could not be read.
 // A key without such a result is written only if its right row is known and differs, and the key
-// belongs to this job. If it may stay wrong, it is counted as foreign or unknown.
+// belongs to this job. If such a key is not written although its row may be wrong, it is counted in
+// p.Foreign or p.Unknown.
 func (p *partition) decide(key []byte, e *entry, want fingerprint) bool {
 	if p.Rewriting {
 		// The second pass writes each row again, but no tombstone.
 		return !p.Denied && want != fingerprint{}
 	}
 	if e.is(replayed) {
-		// A table may have a row that its topic has lost.
+		// If the topic cannot be read, or retention may have deleted the key's record, e.have
+		// proves nothing: a reader, such as a database, may still have a row for the key. The
+		// result is then written in any case.
 		unseen := p.Denied || p.Trimmed && !e.is(writtenSince|writtenBefore)
 		return unseen || want != e.have
 	}

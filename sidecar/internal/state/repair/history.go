@@ -13,8 +13,9 @@ import (
 // leave unchanged queries alone, and to warn before it undoes an earlier repair or loses old input.
 // This file updates the history at the start of an attempt.
 
-// maxFacts limits the repairs and the former inputs in the history of one query. The two oldest are
-// then merged, which can only make a repair more careful.
+// maxFacts limits the repairs and the former inputs in the history of one query. Beyond the limit,
+// the two oldest entries become one that covers the checkpoints or the record times of both. A
+// later repair may then warn needlessly, but misses no warning.
 const maxFacts = 8
 
 // Beginning describes the repair that an attempt begins.
@@ -22,7 +23,8 @@ type Beginning struct {
 	// From is nil for a rebuild from an empty state. Scope may be nil.
 	From  *checkpoint.Savepoint
 	Scope *checkpoint.Scope
-	Kept  []string
+	// Kept are the output topics of the kept queries.
+	Kept []string
 }
 
 // History returns the history of the last checkpoint with the changes of a new attempt. revision
@@ -47,6 +49,8 @@ func (j *Job) History(revision string, began *Beginning) *checkpoint.History {
 		if edit != nil {
 			q.FormerInputs = edit.formerInputs(topic)
 		}
+		// For a topic that the former pipeline wrote too, add the inputs that its query had before this
+		// edit and no longer has.
 		if edit != nil && includes(j.Last.Outputs, t.Topic) {
 			q.FormerInputs = addInputs(q.FormerInputs, edit.leftInputs(topic, topic))
 		}
@@ -62,8 +66,9 @@ func (j *Job) History(revision string, began *Beginning) *checkpoint.History {
 // checkpoint at which the replay ends.
 //
 // If the repair computes all rows of the topic again, the records of a former input drop out of
-// them, unless the repair starts from a savepoint that already includes those records. A former
-// input that drops out is removed from the history.
+// them, unless the repair starts from a savepoint that already includes those records. A savepoint
+// includes them if the query had stopped reading the input before it, or if it has positions in
+// that input. A former input that drops out is removed from the history.
 func (b *Beginning) after(q checkpoint.QueryHistory, topic string, last record.CheckpointID) checkpoint.QueryHistory {
 	span := checkpoint.RepairedSpan{To: last}
 	if b.From != nil {
@@ -71,7 +76,8 @@ func (b *Beginning) after(q checkpoint.QueryHistory, topic string, last record.C
 	}
 	q.Repairs = addRepair(q.Repairs, span)
 
-	if b.Scope.Of(topic).Treatment == checkpoint.Complete { // otherwise rows with the former input stay
+	// Any other treatment may leave rows in the topic that were computed from a former input.
+	if b.Scope.Of(topic).Treatment == checkpoint.Complete {
 		q.FormerInputs = slices.DeleteFunc(slices.Clone(q.FormerInputs), func(in checkpoint.FormerInput) bool {
 			return b.From == nil || in.Until >= span.From && !in.IsIn(b.From.Positions)
 		})
@@ -79,8 +85,9 @@ func (b *Beginning) after(q checkpoint.QueryHistory, topic string, last record.C
 	return q
 }
 
-// noteTables stores a digest of the options of each table source in h. A table whose options have
-// changed since it was loaded has rows of both kinds, and goes into h.Mixed. began may be nil.
+// noteTables stores a digest of the options of each table source in h. If the options have changed
+// since a table was loaded, some of its rows were decoded under the old options and some under the
+// new ones. Such a table goes into h.Mixed. began may be nil.
 func (j *Job) noteTables(h *checkpoint.History, began *Beginning) {
 	g, former := j.Settings.Graph, new(checkpoint.History)
 	if j.Last.Written.HasHistory() {

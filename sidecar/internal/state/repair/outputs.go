@@ -17,7 +17,7 @@ import (
 // offsets the job has written, and with which encoding of the keys. This file records that at the
 // start of each attempt, and derives from it the offsets that a repair corrects.
 
-// Job is a pipeline that is about to follow a checkpoint.
+// Job is a pipeline together with the checkpoint from which it is about to continue.
 type Job struct {
 	Settings *settings.Settings
 	Kafka    *kafka.Cluster
@@ -26,7 +26,8 @@ type Job struct {
 	// Outputs are the topics of the pipeline, with the number of partitions that it writes.
 	Outputs []checkpoint.Topic
 	Sources []topology.Source
-	// SharedTables names the tables for which a join has a watermark that no checkpoint stores.
+	// SharedTables names the tables that a temporal join shares with another stream. The join has its
+	// own watermark for such a table. No checkpoint stores it, so a replay cannot reproduce it.
 	SharedTables []string
 	// Plan is the plan to which Sources belong. Catalog is the job's checkpoint store.
 	Plan    *topology.Plan
@@ -57,7 +58,8 @@ type sinkTopic struct {
 	written checkpoint.WrittenTopic
 }
 
-// hasPast reports whether a replay replaces state or rows of the topic.
+// hasPast reports whether a replay has anything to replace for the topic: the rows of an upsert
+// topic, or results that still wait in the query's state.
 func (t *sinkTopic) hasPast() bool { return t.use.Upserts || t.use.Waits }
 
 // sinkTopics returns the outputs that a sink names as its topic, which leaves out others such as
@@ -99,7 +101,8 @@ func (j *Job) Written(ctx context.Context, revision string) (*checkpoint.Written
 	}
 	if j.Last.Written != nil {
 		w.Producers, w.Lateness = j.Last.Written.Producers, j.Last.Written.Lateness
-		// What the topics were known to reflect (settled.go) holds only for the same pipeline.
+		// Settled and SettledTopics tell up to which checkpoint the topics have all results (see
+		// settled.go). Another pipeline has other results, so it does not inherit them.
 		if j.Last.Written.Revision == revision {
 			w.Settled, w.SettledTopics = j.Last.LastSettled(), settledTopicsOf(j.Last)
 		}
@@ -174,8 +177,8 @@ func (j *Job) Corrections(from *checkpoint.Savepoint) (list []checkpoint.Correct
 		if from != nil {
 			c.TopicID, _ = replacedID(from.Outputs, t.Topic)
 		}
-		// A skipped topic that was recreated since the last checkpoint has no wrong rows. Setting From
-		// marks that.
+		// A skipped topic that was recreated since the last checkpoint has no wrong rows. In a
+		// skipped correction, a non-nil From serves only as the mark of that; see NeedsRebuild.
 		if _, isEmpty := replacedID(j.Last.Outputs, t.Topic); isEmpty && c.Skipped != "" {
 			c.From = make([]int64, t.Partitions)
 		}
@@ -184,7 +187,12 @@ func (j *Job) Corrections(from *checkpoint.Savepoint) (list []checkpoint.Correct
 	return list
 }
 
-// offsetsAt returns the ends of the topic at a savepoint, or why they are of no use.
+// offsetsAt returns the end offsets of the topic at a savepoint, or why the topic cannot be
+// corrected from there. The offsets are 0 if from is nil or does not have the topic.
+//
+// If the encoding of the keys has changed since the savepoint, the topic may have one key in two
+// encodings. A reader that decodes keys (DecodesKeys) takes them for the same key, so a tombstone
+// for the old encoding would delete the right row there.
 func (t *sinkTopic) offsetsAt(from *checkpoint.Savepoint) (offsets []int64, skipped string) {
 	was := checkpoint.WrittenTopic{Ends: make([]int64, t.Partitions), Keys: t.written.Keys}
 	named := func(o checkpoint.Topic) bool { return o.Topic == t.written.Topic }
@@ -219,11 +227,13 @@ func (j *Job) Fit(ctx context.Context, r *checkpoint.Repair, w *checkpoint.Writt
 	j.noteRecreated(r)
 	for i := range r.Outputs {
 		c := &r.Outputs[i]
-		// If the replay may lack input or is in doubt, a key without a result must keep its row.
+		// If the replay may lack input, or has shown signs of reading it differently than the job did
+		// (rollbackRisks), a key without a result may still be valid. It must then keep its row.
 		c.Partial = c.Partial || skips || len(rollbackRisks(r)) > 0
 		if c.To == nil {
 			c.To = w.Topic(c.Topic).Ends
 		}
+		// This attempt begins to write all rows of the topic again; see checkpoint.Correction.Rewrite.
 		if awaitsRewrite(*c) {
 			c.RewriteTo = w.Topic(c.Topic).Ends
 		}

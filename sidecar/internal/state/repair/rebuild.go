@@ -31,7 +31,8 @@ const (
 	Deliveries = "deliveries"
 	// OtherWriters means that another producer has written rows which the repair would replace.
 	OtherWriters = "other-writers"
-	// Unfinished means that the job has not yet written appended records that are due.
+	// Unfinished means that the job still holds results for an append topic that it should write
+	// before the cut. The replay does not write them.
 	Unfinished = "unfinished"
 	// SharedTable means that a temporal join shares its table with another stream; see
 	// sharedTableRisks.
@@ -83,16 +84,21 @@ type Rebuild struct {
 	Scope *checkpoint.Scope
 	// Incomplete are the sources whose history the replay lacks in part.
 	Incomplete []string
-	// Counted are the tables whose rows are compared with those of the job.
+	// Counted are the tables whose number of rows after the replay is compared with the number in the
+	// job's state, to detect rows that their topics have lost.
 	Counted []string
-	// Unfinished is true if the last checkpoint may hold appended records that are due and not yet written.
+	// Unfinished is true if the job must pause first, because its last checkpoint may hold results
+	// that are due and not yet written; see checkPause.
 	Unfinished bool
-	// KeepsSharedLookup is true if only a job with SharedLookupVersion can carry the rebuild out.
+	// KeepsSharedLookup is true if a kept query has a lookup in a table that a replayed query reads
+	// too, and an operator gives that table another key first (topology.Division.KeepsRekeying). The
+	// running job must then report at least SharedLookupVersion.
 	KeepsSharedLookup bool
 }
 
-// SharedLookupVersion is the Status.RepairVersion of a job that can keep a lookup in a rekeyed table
-// for one query while it corrects another. No stored record has this version.
+// SharedLookupVersion is the RepairVersion in the status of a job whose release of Weir can carry
+// out a rebuild with KeepsSharedLookup. The command refuses such a rebuild for an older job. Lower
+// numbers are also versions of the stored repair record, but this one only marks the ability.
 const SharedLookupVersion = checkpoint.SelectiveRecordVersion + 1
 
 // PlanRebuild returns the repair for a request, or a *RefusedError. from is the savepoint at which
@@ -174,7 +180,9 @@ func (j *Job) whyNoRebuild(from *checkpoint.Savepoint) string {
 	case j.Last.Written == nil:
 		return "its last checkpoint is from an earlier release or has no transaction; " +
 			"first run its current pipeline with this release and exactly_once"
-	case j.Last.Repair.In(checkpoint.Replaying) && j.Last.Repair.KeptFrom.Name != "": // that state would be collected
+	// The kept queries of a rollback have their state in the checkpoint KeptFrom. A rebuild would
+	// replace the rollback's reference to that checkpoint, whose files would then be deleted.
+	case j.Last.Repair.In(checkpoint.Replaying) && j.Last.Repair.KeptFrom.Name != "":
 		return "a rollback is still replaying; wait for its end"
 	case from != nil && from.Job != s.Job:
 		return "savepoint " + from.Name + " belongs to job " + from.Job
@@ -220,6 +228,7 @@ func (j *Job) silence(plan *Rebuild) error {
 // state.
 func (j *Job) checkPause(plan *Rebuild, waits bool) error {
 	// A table is loading until it has reached the end offset that it had at the job's first start.
+	// The streams wait for it until then, so a pause could not finish the records that are held.
 	loads := func(p record.Position) bool { return p.Offset < p.Clock.InitialEnd }
 	if waits && slices.ContainsFunc(j.Last.Positions, loads) {
 		return refuse("it is still loading a table; try again when it has")

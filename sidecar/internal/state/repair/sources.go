@@ -19,8 +19,9 @@ import (
 // They cannot if a topic was deleted, recreated or compacted, or if the source had a relative
 // start.
 
-// StartOf returns where a rebuild from an empty state reads a source. Only a fixed time means the same as it
-// did at the job's first start.
+// StartOf returns where a rebuild from an empty state begins to read a source with the start s. A
+// fixed time is kept. A relative start, such as "latest" or a consumer group's offsets, would now
+// select other records than at the job's first start, so the rebuild reads from the beginning.
 func StartOf(s topology.Start) topology.Start { return topology.Start{At: s.At} }
 
 // isGone reports whether the topic of a position, which a source still selects, was deleted or recreated.
@@ -50,6 +51,7 @@ func (j *Job) lostTopics(ctx context.Context) ([]string, error) {
 func (j *Job) goneTopics(ctx context.Context) (sources []string, err error) {
 	for _, p := range j.Last.Positions {
 		name := subscription.SourceOf(p.Source)
+		// At offset 0, the job has read nothing that it could lose.
 		if p.Offset == 0 || slices.Contains(sources, name) {
 			continue
 		}
@@ -63,7 +65,8 @@ func (j *Job) goneTopics(ctx context.Context) (sources []string, err error) {
 	return sources, nil
 }
 
-// startingOver returns the indexes of the sources with a topic and no position in from, which may be nil.
+// startingOver returns the indexes of the Kafka sources that a replay cannot resume from the
+// savepoint from, because it has no position for them. If from is nil, those are all Kafka sources.
 func (j *Job) startingOver(from *checkpoint.Savepoint) (sources []int) {
 	var resuming map[string]bool
 	if from != nil {
@@ -104,15 +107,15 @@ func (j *Job) historyRisks(ctx context.Context, plan *Rebuild, from *checkpoint.
 	return slices.Compact(risks)
 }
 
-// moveRisks returns a risk for each output that the rebuild itself moves to another input topic.
-// Only the user knows whether that topic is a full copy.
+// moveRisks returns a risk for each output whose query reads another input topic in the new
+// pipeline than in the former one. Only the user knows whether the new topic is a full copy.
 func (j *Job) moveRisks(plan *Rebuild) (risks []Risk) {
 	e := j.edit()
 	for _, t := range j.sinkTopics() {
 		topic := t.written.Topic
 		former := e.replacedInput(topic)
-		// The risk applies only if the replay replaces state or rows. A Lossy topic has it from
-		// applyScope.
+		// The risk applies only if the replay replaces state or rows. For a Lossy topic, applyScope
+		// has already added a LostHistory risk.
 		if former != "" && t.hasPast() && plan.Scope.Of(topic).Treatment != checkpoint.Lossy {
 			risks = append(risks, Risk{Kind: LostHistory, Topic: topic, Text: fmt.Sprintf("the totals and rows of topic "+
 				"%s will lose the records of topic %s, unless the new input has them too", topic, former)})
@@ -132,8 +135,8 @@ func (j *Job) cleanupPolicy(ctx context.Context, topic string) (string, error) {
 	return configs[topic][key], err
 }
 
-// maySkipInput reports whether --accept-loss lets a replay from the given positions pass deleted records.
-// Without that flag, the job stops at them.
+// maySkipInput reports whether a replay from the given positions would skip input that Kafka has
+// deleted. It can do so only with --accept-loss. Without that flag, the job stops at the gap.
 func (j *Job) maySkipInput(ctx context.Context, starts []record.Position) (bool, error) {
 	for _, p := range starts {
 		if !settings.AcceptsLoss(j.Settings, p.Source) || !inputs.Continues(j.Settings.Graph, p) {

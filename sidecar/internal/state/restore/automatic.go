@@ -16,8 +16,8 @@ import (
 // rebuild, it keeps the last checkpoint as an automatic savepoint, to which weir rollback can
 // return. It recognizes an edit by the revision, a digest of the pipeline.
 
-// revisionNote is the kind and the key of the note with the revision of a job without transactions.
-// The checkpoints of such a job do not name their revision.
+// revisionNote names the note that holds the revision of a job without transactions, whose
+// checkpoints do not record it. A note is addressed by a kind and a key, and this constant is both.
 const revisionNote = "revision"
 
 // automaticSavepoint keeps the checkpoint to which weir rollback returns.
@@ -27,7 +27,8 @@ type automaticSavepoint struct {
 	status   *status.Tracker
 	// last is the checkpoint that the attempt follows, or nil.
 	last *checkpoint.Manifest
-	// beforeReplay is the manifest from before the rebuild that the last checkpoint replays, or zero.
+	// beforeReplay is set if the attempt abandons the replay of a rebuild. It is the manifest of
+	// the checkpoint from before that rebuild.
 	beforeReplay record.Blob
 	// restored is nil if the attempt starts without state.
 	restored stored.State
@@ -87,9 +88,9 @@ func (a automaticSavepoint) needsSavepoint(ctx context.Context, was, own string)
 	}
 	from, continues := a.restored.(stored.Checkpoint)
 	// No edit is known if the attempt does not continue from a checkpoint, or if the earlier
-	// revision is unknown or the same. The checkpoint of an earlier release gets its savepoint in
-	// way_back.go.
-	if !continues || was == "" || was == own || stored.IsOutdated(from) { // wayBack covers a conversion
+	// revision is unknown or the same. An outdated checkpoint, which an earlier release of Weir
+	// wrote, needs no savepoint here: way_back.go keeps one before the state is converted.
+	if !continues || was == "" || was == own || stored.IsOutdated(from) {
 		return false, nil
 	}
 
@@ -123,7 +124,9 @@ func (a automaticSavepoint) keepAutomatic(ctx context.Context, revision string) 
 		a.status.Warn("the job keeps no savepoint for this change, because a repair is under way")
 		return nil
 	}
-	if a.beforeReplay.Name != "" { // m has the number of the abandoned replay
+	// a.last has the state from before the rebuild, but the checkpoint ID of the abandoned replay.
+	// The savepoint needs the manifest as it is stored.
+	if a.beforeReplay.Name != "" {
 		m, err = a.catalog.Read(ctx, a.beforeReplay.Name, a.beforeReplay.Digest)
 		if err != nil {
 			return err

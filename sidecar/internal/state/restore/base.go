@@ -19,8 +19,8 @@ import (
 // base.
 type draft struct {
 	Point
-	// continuing has the settings with the form of the pipeline that fits the stored state; see
-	// stored.Continuing. It is nil in a new job.
+	// continuing is a copy of the settings whose graph is adapted to continue from the stored state;
+	// see topology.GraphFor. It is nil in a new job.
 	continuing *settings.Settings
 	// entries are those of the restored checkpoint or savepoint.
 	entries stored.Entries
@@ -39,12 +39,13 @@ type draft struct {
 func chooseBase(ctx context.Context, load *loader, found recovered, asked requests) (*draft, error) {
 	flags, last := load.settings.Restore, asked.last
 	configured := savepointFlag{settings: load.settings, catalog: load.catalog, load: load, ledger: found.ledger}
+	// Kafka has a commit record, but its checkpoint cannot be read. Only a savepoint can replace it.
 	if found.unreadable != nil {
 		return configured.replaceLostCheckpoint(ctx, found.commitRecord, found.unreadable)
 	}
 
-	// A --replay that names the last checkpoint asks for the savepoint of --from-savepoint. That has
-	// priority over the requests.
+	// With --replay=N, the user asks to go back to the savepoint of --from-savepoint although checkpoint
+	// N is committed. If N is the last checkpoint, that has priority over a rollback or a rebuild.
 	if last != nil && flags.Replay != last.Checkpoint {
 		returnTo := cmp.Or(asked.beforeReplay, found.manifest)
 		if at, err := rollBack(ctx, load, last, found.manifest, returnTo); at != nil || err != nil {

@@ -22,12 +22,14 @@ type rebuilder struct {
 	// last is the checkpoint that the attempt follows.
 	last *checkpoint.Manifest
 	// manifest is the file of the last committed checkpoint, and returnTo is the file of last. They
-	// differ if the job abandons an earlier replay. PlanRebuild and rounds leave both zero.
+	// differ if the job abandons an earlier replay. PlanRebuild and ResolveRound, which run beside the
+	// job, leave both zero.
 	manifest, returnTo record.Blob
 }
 
 // beginIfDue returns nil unless this attempt begins a rebuild.
 func (b rebuilder) beginIfDue(ctx context.Context, orders repair.Orders) (*draft, error) {
+	// The last checkpoint's repair belongs to this request, and is past the pause before the replay.
 	hasBegun := orders.Request.Caused(b.last.Repair) && !b.last.Repair.In(checkpoint.Pausing)
 	if hasBegun {
 		return nil, nil
@@ -52,6 +54,7 @@ func refuseCanceled(
 	// The caller has found no pending request for this revision, so one that still exists has
 	// expired. That is harmless if the request did not come with an edit (Unchanged).
 	expired := request != nil && request.Revision == own && !request.Unchanged
+	// A cancellation has left a note under the revision.
 	if note, err := catalog.CanceledRebuilds().Get(ctx, own); err != nil || note == "" && !expired {
 		return err
 	}
@@ -68,13 +71,16 @@ func (b rebuilder) planner() rebuildPlanner {
 // nil if the job must pause first.
 func (b rebuilder) begin(ctx context.Context, request *checkpoint.Rebuild) (*draft, error) {
 	plan, err := b.planner().plan(ctx, request)
-	// The last checkpoint may hold results that are due and not yet written. The former pipeline
-	// writes them in a pause. If the pipeline is unchanged, that falls to this attempt.
+	// The last checkpoint may hold results that are due and not yet written (Unfinished). The former
+	// pipeline must write them in the phase Pausing, before the replay. If the rebuild does not change
+	// the pipeline, this attempt runs that phase, and a later one begins the rebuild.
 	if err == nil && plan.Unfinished && plan.Rebuilding.Unchanged && request.Pause {
 		return nil, nil
 	}
 	if err == nil {
-		if b.load.isDryRun() && request.AtHandover { // the job pauses once this check has passed
+		// With AtHandover, the job pauses only when the cluster switches to the new revision. A dry run
+		// comes before that, so it must not fail because the job has not paused yet.
+		if b.load.isDryRun() && request.AtHandover {
 			plan.Unfinished = false
 		}
 		err = checkConsent(plan.Rebuild, request)
@@ -173,7 +179,9 @@ func (b rebuilder) useHeadStart(ctx context.Context, r *checkpoint.Repair, m che
 	last := b.last
 	m.Checkpoint, m.Created = last.Checkpoint, last.Created
 	m.Savepoint, m.Cursors = last.Savepoint, last.Cursors
-	if m.Repair.Done { // the command has compared the rows
+	// JobRows has the row counts of the job's tables, for a comparison with those of the replay. If the
+	// command has finished its replay, it has made that comparison already.
+	if m.Repair.Done {
 		m.Repair = new(*m.Repair)
 		m.Repair.JobRows = nil
 	}
@@ -207,6 +215,8 @@ func (b rebuilder) startOver(ctx context.Context, plan plannedRebuild) (*draft, 
 		})
 	}
 
+	// The rebuild replaces all state, but the cursors of deliveries continue. Removing a delivery is
+	// therefore still a loss that needs --drop-state.
 	s := b.load.settings
 	err := stored.CheckLoss(s, stored.Checkpoint{Manifest: b.last}, stored.CursorTransitions(s, b.last.Cursors))
 	at := b.load.newDraft(plan.layout, base)

@@ -18,8 +18,9 @@ import (
 // wrong rows must be corrected, or if unchanged queries keep their newer state.
 
 // rollBack restores the savepoint of a rollback request. It returns nil if no request applies to
-// the last checkpoint m. manifest is the file of the last committed checkpoint, and returnTo is the
-// file of m.
+// m, the checkpoint that the attempt follows. returnTo is the file of m, and manifest is the file of
+// the last committed checkpoint. The two differ only if the job abandons the replay of a rebuild: m
+// is then the checkpoint from before that rebuild.
 func rollBack(
 	ctx context.Context, load *loader, m *checkpoint.Manifest, manifest, returnTo record.Blob,
 ) (*draft, error) {
@@ -64,7 +65,8 @@ func rollBack(
 	// at once.
 	at.began = &repair.Beginning{From: saved.Savepoint, Kept: kept}
 	isRecreated := len(r.Outputs) > 0 && repair.Recreated(at.Outputs, saved.Outputs) != nil
-	refillsLater := isRecreated && repair.Unsupported(s) == "" // the end of a repair fills such a topic
+	// A recreated topic is filled at the end of a repair, unless the job's settings rule repairs out.
+	refillsLater := isRecreated && repair.Unsupported(s) == ""
 	switch {
 	case len(r.Corrected())+len(kept) > 0 || refillsLater:
 		at.Repair = r

@@ -20,6 +20,10 @@ import (
 // --from-savepoint often stays in a job's command line after it has been obeyed. Restoring the
 // savepoint at each start would write results twice. This file tells a new instruction from an old
 // one, and refuses to go back behind committed results unless --replay allows it.
+//
+// --replay (Restore.Replay) allows the results since the savepoint to be written again. Its value
+// must be the number of the job's last checkpoint, so that a leftover flag allows nothing later. To
+// claim a savepoint (Restore.Claim) is to delete it after the first commit that follows its restore.
 
 // savepointFlag decides what --from-savepoint means for this attempt. The flag may be left from an
 // earlier start.
@@ -35,9 +39,9 @@ type savepointFlag struct {
 // checkpoint m if the flag is left from an earlier start. m is nil for a new job.
 //
 // Each checkpoint records in m.Savepoint which savepoint the job was restored from, and with which
-// --replay. The flag is old if it names that savepoint, and --replay has no new value. It is also
-// old if the job was rolled back since, or if another savepoint has taken the name and restoring it
-// would repeat results.
+// --replay. The flag is a leftover if it names that savepoint, and --replay has no new value. It is
+// also one if the job was rolled back since, or if another savepoint has taken the name and
+// restoring it would repeat results.
 func (f savepointFlag) savepointOrCheckpoint(
 	ctx context.Context, m *checkpoint.Manifest, manifest record.Blob,
 ) (*draft, error) {
@@ -63,8 +67,8 @@ func (f savepointFlag) savepointOrCheckpoint(
 		return nil, err
 	}
 	if err := f.newerResults(m, saved); err != nil {
-		// The job has started from a savepoint of this name, but the digest differs: the flag is
-		// old.
+		// The job has started from a savepoint of this name, but the digest differs: the flag is a
+		// leftover.
 		if r.Replay == 0 && m.Savepoint != nil && m.Savepoint.Name == r.Savepoint {
 			f.settings.Logger.Warn("the savepoint was recreated after the job started from it; "+
 				"continuing from the last checkpoint", "savepoint", r.Savepoint,
@@ -80,8 +84,8 @@ func (f savepointFlag) savepointOrCheckpoint(
 }
 
 // flagsPrecedeRollback reports whether the job was rolled back after it had obeyed the current
-// --from-savepoint. A rollback keeps the name in that flag, but records a later checkpoint than the
-// one in --replay.
+// --from-savepoint. A rollback copies the value of that flag to m.Savepoint.Name, and sets
+// m.Savepoint.Replayed to a later checkpoint than the one in --replay.
 func (f savepointFlag) flagsPrecedeRollback(m *checkpoint.Manifest) bool {
 	r := f.settings.Restore
 	return m != nil && m.Savepoint != nil && m.Savepoint.Name == r.Savepoint && r.Replay < m.Savepoint.Replayed

@@ -42,7 +42,9 @@ func (f boundFinder) find(
 		s.Logger.Info("the bounded run begins", "until", s.Until, "offsets", bound.Offsets)
 	}
 	ends, err = bounded.Ends(ctx, f.kafka, bound, f.sources)
-	// The windows could close before the records of a partition that the plan lacks are read.
+	// Owner has an entry for each partition in the plan. If there are more end offsets, a partition
+	// was added after planning. The job must be planned again, or its windows could close before
+	// the records of that partition are read.
 	if slices.ContainsFunc(f.sources, func(s topology.Source) bool { return len(ends[s.Name]) > len(s.Owner) }) {
 		return nil, nil, errStaleLayout
 	}

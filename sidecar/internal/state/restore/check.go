@@ -27,7 +27,8 @@ const trialPauseFactor = 10
 // Checker repeatedly checks one pipeline. The zero value is ready, and any goroutine may use it.
 type Checker struct{ last atomic.Pointer[trial] }
 
-// trial is the outcome of converting the stored entries without keeping the results.
+// trial is the outcome of converting the stored entries, the keys and values of the operators' state,
+// for the edited pipeline without keeping the results.
 type trial struct {
 	// blueprint is the job graph that stored the entries. The outcome is reused only for the same
 	// one.
@@ -44,7 +45,7 @@ func (c *Checker) Check(
 	ctx context.Context, s settings.Settings, brokers *kafka.Cluster, catalog *checkpoint.Catalog,
 ) error {
 	p, err := quietResolver(s, brokers, catalog).dryAttempt(ctx)
-	if err != nil || p.at.entries.State == nil {
+	if err != nil || p.at.entries.State == nil { // without stored state there is nothing to convert
 		return err
 	}
 	if err := p.formerFinder().check(ctx, p.at.Plan.FormerRows(p.at.Transitions)); err != nil {
@@ -80,7 +81,8 @@ func (c *Checker) checkEntries(ctx context.Context, at *draft) error {
 }
 
 // CheckSeeks returns the error with which a coordinator would now refuse a value of --seek. It may
-// run beside the job. It leaves all other errors, and the wait for a group, to the coordinator.
+// run beside the job. It ignores all other errors, which the coordinator will meet itself. For a seek
+// to a consumer group's offsets, it also leaves the wait for that group to the coordinator.
 func CheckSeeks(ctx context.Context, s settings.Settings, brokers *kafka.Cluster, catalog *checkpoint.Catalog) error {
 	if len(s.Restore.Seek) == 0 {
 		return nil
@@ -108,8 +110,9 @@ func (r *Resolver) layOutDry(ctx context.Context) (*phases, error) {
 	return &phases{Resolver: r, layout: l, dryRun: true}, err
 }
 
-// dryAttempt chooses the base of an attempt, and reads no entries. It takes the newest checkpoint
-// for committed, because recovery would fence the job.
+// dryAttempt chooses the base of an attempt, and reads no entries. It assumes that the newest
+// checkpoint in the store is committed. Only recovery could confirm that, and it would fence the
+// running job. If the base has positions, dryAttempt also applies --seek to them.
 func (r *Resolver) dryAttempt(ctx context.Context) (*phases, error) {
 	ctx, cancel := progress.WithTimeout(ctx, r.Settings.Timeouts.Start, failure.ErrStartTimeout)
 	defer cancel()

@@ -26,8 +26,8 @@ type cursorFinder struct {
 }
 
 // find returns a cursor, which is the next offset to deliver, for each partition of each sink with
-// deliver. It drops all other cursors. It runs before the attempt writes. So the checkpoint that
-// commits a result also holds a cursor that is not after that result.
+// deliver. It drops all other cursors. It must run before the attempt writes any result. A new cursor
+// can start at the end of its topic, and would otherwise skip results that are yet to be delivered.
 func (cf cursorFinder) find(ctx context.Context) ([]record.Position, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, cf.settings.Timeouts.Start, failure.ErrStartTimeout)
 	defer cancel()

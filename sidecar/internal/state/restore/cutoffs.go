@@ -28,9 +28,11 @@ type cutoffFinder struct {
 	plan     *topology.Plan
 	// scope says what the rebuild that the attempt begins may change. It is nil without one.
 	scope *checkpoint.Scope
-	// positions are the offsets in the restored state. starts adds the offsets of new sources.
+	// positions are the offsets in the restored state. starts has the same offsets, and also those
+	// at which new sources begin; see Point.StartPositions.
 	positions, starts []record.Position
-	// ends is nil in a job without --until.
+	// ends has, by source, the offset of each partition at which a job with --until stops reading.
+	// It is nil in other jobs.
 	ends map[string][]int64
 }
 
@@ -68,7 +70,8 @@ func (f cutoffFinder) warnOfPartialState() {
 // as incomplete; see package cutoff.
 //
 // An error does not stop the job, because the source's start may have been chosen to skip
-// unreadable records. All windows up to the present are then reported.
+// unreadable records. The cutoff is then unknown, so all windows up to the present time are
+// reported as incomplete.
 func (f cutoffFinder) cutoffOf(ctx context.Context, source string) cutoff.Cutoff {
 	if c, known := f.storedCutoff(source); known {
 		return c
@@ -81,7 +84,9 @@ func (f cutoffFinder) cutoffOf(ctx context.Context, source string) cutoff.Cutoff
 		c.Missed = max(c.Missed, time.Now().UnixMilli())
 	}
 
-	if inputs.Resuming(f.settings.Graph, f.positions)[source] { // the job has read those records
+	// If the source continues from a checkpoint, the records before its offsets were not skipped by
+	// its start: the job has read them. As in storedCutoff, their windows are then only reported.
+	if inputs.Resuming(f.settings.Graph, f.positions)[source] {
 		c = c.WithoutSkipping()
 	}
 

@@ -31,12 +31,13 @@
 // is a rebuild or a rollback that replays the input and then corrects the output topics; package
 // repair has an example.
 //
-// A repair has up to three phases: Pausing, Replaying and Correcting. Its replay ends at the cut,
-// the input offsets that the job had reached. An output is kept if the repair leaves its state and
-// its rows alone. A head start is the state that weir rebuild has computed beside the running job.
+// A repair has up to three phases of its own, which are unrelated to those of Resolve: Pausing,
+// Replaying and Correcting. Its replay ends at the cut, the input offsets that the job had reached.
+// An output is kept if the repair leaves its state and its rows alone. A head start is the state
+// that weir rebuild has computed beside the running job.
 //
 // The start of a source is its setting of where to begin reading, such as earliest or a time. A
-// move is a value of --seek that gives a source new offsets, and does not just skip a record. The
+// move is a request with --seek to continue a source at a time or at a consumer group's offsets. The
 // width of an output topic is the number of partitions that the job writes, which may be fewer than
 // it has. A former output is a topic that an edit has removed while results were waiting for it.
 // The blueprint is the job graph that is stored with the state. A note is a short text in the

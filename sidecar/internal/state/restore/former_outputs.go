@@ -34,7 +34,7 @@ type FormerOutputs map[string]*formerOutput
 type formerOutput struct {
 	// was describes the topic as of the restored checkpoint.
 	was checkpoint.Topic
-	// step is one of those in which the records wait.
+	// step names a step in which the records wait. If there are several, it is one of them.
 	step string
 	// partitions includes those that the job has never written.
 	partitions int
@@ -70,7 +70,8 @@ func (f FormerOutputs) topics() (list []checkpoint.Topic) {
 	return list
 }
 
-// formerOutputError is a reason why only the user can decide on the waiting records.
+// formerOutputError is a reason why the job must not write the waiting records. Only the user can
+// remove the cause, or drop the records.
 type formerOutputError string
 
 // Error implements error.

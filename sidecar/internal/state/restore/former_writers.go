@@ -27,9 +27,10 @@ import (
 // reads the records since the restore. It fails the attempt if another producer has written one of
 // the same keys, and the next attempt then compares again.
 
-// locate notes the end offsets of the topic at the checkpoint m, and finds out whether the topic
-// holds upserts. A checkpoint has those offsets only with transactions, and only if the pipeline
-// declares upserts. Without them, a compacted topic is taken to hold upserts.
+// locate sets o.left to the end offsets that the topic had at the restored checkpoint m, and
+// o.isTable to whether the topic holds upserts. A checkpoint has those offsets only if the job uses
+// transactions and the pipeline declares upserts. If it has none, a compacted topic is taken to
+// hold upserts.
 func (o *formerOutput) locate(ctx context.Context, cluster *kafka.Cluster, m *checkpoint.Manifest) error {
 	o.left, o.leftAt = m.Written.Topic(o.was.Topic).Ends, m.Created
 	o.isTable = o.isTable || o.left != nil
@@ -46,10 +47,11 @@ func (o *formerOutput) locate(ctx context.Context, cluster *kafka.Cluster, m *ch
 // replacesUpTo decides which waiting rows with the key of r are outdated by r, a record in the
 // topic. It returns the latest timestamp that such a row can have.
 //
-// A record of this job replaces the rows up to its own timestamp. A record of another producer
-// replaces all rows if its offset shows that it came after the checkpoint. If the checkpoint has no
-// offsets, the record replaces only older rows, and none if the broker appended it before the
-// checkpoint.
+// A record of this job replaces the rows up to its own timestamp. For a record of another producer
+// there are two cases. If o.left has the partition's end offset at the checkpoint, visitLater reads
+// from there, so the record is newer than all waiting rows. Otherwise only its timestamp can tell.
+// The record then replaces the rows with an earlier timestamp, or none if the timestamp is the
+// broker's append time and lies before the checkpoint.
 func (o *formerOutput) replacesUpTo(r *scan.Record) int64 {
 	hasAppendTime := r.Attrs.TimestampType() > 0
 	switch {
@@ -93,8 +95,8 @@ func (o *formerOutput) cursor(client *scan.Client, from, to []int64) *scan.Curso
 
 // visitLater visits the upserts that the topic has got since the state was stored. It passes each
 // to visit with the result of replacesUpTo. oldest is the earliest timestamp of a waiting row.
-// Reading begins at that time in a partition for which the checkpoint has no end offset. visitLater
-// waits for the open transactions of other writers.
+// Reading begins at that time in a partition for which the checkpoint has no end offset. It stops at
+// o.seen, the end offsets during this restore, and waits for open transactions of other writers.
 func (o *formerOutput) visitLater(
 	ctx context.Context, s *settings.Settings, oldest int64, visit func(*record.Record, int64) error,
 ) error {
@@ -119,13 +121,15 @@ func (o *formerOutput) visitLater(
 	return nil
 }
 
-// maxOvertaken limits the attempts that end with errOvertaken, because no output commits meanwhile.
+// maxOvertaken limits the attempts that may fail with errOvertaken. Such an attempt commits nothing
+// to any output, so endless retries would stall the whole job.
 const maxOvertaken = 3
 
 var errOvertaken = errors.New("another writer has just written one of their keys, so the next attempt compares again")
 
-// CheckOrder fails if committing the transaction own could overwrite a row that another writer has added since
-// the restore. All writes of that transaction must be acknowledged.
+// CheckOrder fails if committing this attempt's transaction could overwrite a row that another
+// writer has added since the restore. The parameter own identifies that transaction. The brokers
+// must have acknowledged all its writes, because CheckOrder reads them back from the topics.
 func (f FormerOutputs) CheckOrder(ctx context.Context, s *settings.Settings, own record.Identity) error {
 	for topic, o := range f {
 		if !o.isTable {
@@ -151,9 +155,9 @@ func (f FormerOutputs) CheckOrder(ctx context.Context, s *settings.Settings, own
 }
 
 // collectWrites adds the key of each record since the restore to writes, which sorts them. Records
-// of the transaction own get a suffix, so that they follow those of other producers with the same
-// key, and a value that marks them. Offsets cannot tell which record came first, because another
-// producer may write the key to another partition.
+// of this attempt's transaction (own) get a suffix, so that they follow those of other producers
+// with the same key, and a value that marks them. Offsets cannot tell which record came first,
+// because another producer may write the key to another partition.
 func (o *formerOutput) collectWrites(
 	ctx context.Context, s *settings.Settings, own record.Identity, writes *spill.Sorter,
 ) error {

@@ -26,7 +26,9 @@ import (
 // fails if state would be lost without the user's consent.
 
 // loader checks that the pipeline can continue from a checkpoint or a savepoint, and makes that the
-// base of a draft. It leaves all writes to its writer.
+// base of a draft. A draft, defined in base.go, is the Point that the phases are still filling in.
+// Its field continuing has the settings with the variant of the pipeline, such as the order of
+// joins, that fits the stored state. The loader leaves all writes to its writer.
 type loader struct {
 	settings *settings.Settings
 	kafka    *kafka.Cluster
@@ -35,7 +37,8 @@ type loader struct {
 	txns     *txsink.Transactions
 	layout   Layout
 	// seeks are the values of --seek that the job has applied.
-	seeks  seek.History
+	seeks seek.History
+	// orders has the stored rebuild request, if there is one.
 	orders repair.Orders
 	// writer is nil in a dry run.
 	writer *baseWriter
@@ -111,10 +114,10 @@ func (l *loader) fitCheckpoint(c stored.Checkpoint) (fitted, error) {
 	return layout, layout.checkOutputs(l.settings, c.Manifest)
 }
 
-// continuedRepair returns the repair that follows the restored checkpoint m, in the phase that this
-// attempt runs, or nil. If m ends a replay, it first compares the row counts of the replayed tables
-// with those of the job. It fails if the pipeline or the settings have changed so that the repair
-// cannot go on.
+// continuedRepair returns the repair that this attempt runs after restoring the checkpoint m, or
+// nil. That may be a later phase of the repair than m has. If m ends a replay, it first compares
+// the row counts of the replayed tables with those of the job. It fails if the pipeline or the
+// settings have changed so that the repair cannot go on.
 func (l *loader) continuedRepair(
 	ctx context.Context, at *draft, m *checkpoint.Manifest,
 ) (_ *checkpoint.Repair, err error) {
@@ -143,7 +146,8 @@ type chosenSavepoint struct {
 	name string
 	// base has what continues from the job's last checkpoint, such as the checkpoint IDs.
 	base Base
-	// widths has the number of written partitions of each output that has more.
+	// widths has the number of partitions that the job writes, for each output topic that has more
+	// partitions than that.
 	widths topology.Partitions
 	// kept are the topics whose queries do not continue from the savepoint.
 	kept []string
@@ -237,7 +241,8 @@ func (l *loader) mergeSeeks(saved seek.History) seek.History {
 
 // checkLoss fails if an operator in list or a cursor loses state, or if the pipeline reads a field
 // that stored rows lack, without the user's consent. It also logs the other effects of the edit,
-// such as an added source whose history is late, or a reader that misses or repeats records.
+// such as an added source whose old records are behind the watermark, or an operator that misses or
+// repeats records because it has another input now.
 func (l *loader) checkLoss(at *draft, from stored.State, list []topology.Transition) error {
 	for _, late := range stored.LateHistory(at.continuing, from, at.Transitions) {
 		l.settings.Logger.Warn("the history of an added input is late", "source", late.Operator, "detail", late.Reason)
@@ -259,8 +264,8 @@ func (l *loader) checkLoss(at *draft, from stored.State, list []topology.Transit
 			}
 		}
 	}
-	// The nulls come first. A suggestion of --drop-state alone would also drop the rows that lack a
-	// field.
+	// Missing fields, which would read as null, are reported before lost state. Otherwise the error
+	// would suggest only --drop-state, which would also drop the rows that merely lack a field.
 	if err := stored.CheckNulls(at.continuing, from, list); err != nil {
 		return err
 	}
@@ -270,7 +275,8 @@ func (l *loader) checkLoss(at *draft, from stored.State, list []topology.Transit
 
 // adoptPositions fits the sources of the plan to the restored positions. It notes in the draft
 // which sources --seek will move, and which have lost their topic. It fails if an input topic was
-// replaced by a mirrored copy, or was deleted while it may have had unread records.
+// deleted while it may have had unread records, or was replaced by a copy from another cluster, in
+// which the stored offsets mean nothing (see mirrorCheck).
 func (l *loader) adoptPositions(
 	ctx context.Context, at *draft, positions []record.Position, mirrors mirrorCheck,
 ) (err error) {

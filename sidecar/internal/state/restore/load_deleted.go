@@ -69,7 +69,7 @@ func (d deletedInputs) forget(ctx context.Context, p record.Position, positions 
 	}
 
 	switch {
-	case seen.ReadBy(positions):
+	case seen.ReadBy(positions): // the positions have reached the end offsets in the note
 		d.status.Warn(fmt.Sprintf("source %s: the topic was deleted, and the job continues without it; the job had "+
 			"read it to its end, so only records from after the last fetch can be lost", p.Source))
 	case settings.AcceptsLoss(d.settings, p.Source):
@@ -82,9 +82,9 @@ func (d deletedInputs) forget(ctx context.Context, p record.Position, positions 
 }
 
 // confirm returns errStaleLayout if the topic exists after all. The plan may lack it because the
-// list of topics came from a broker that lags. That list also omits the topics that this user may
-// no longer see. If wait is true, confirm first gives the topic time to appear. One such wait is
-// enough for all missing topics.
+// list of topics came from a broker that lags. That list also omits the topics that the job's Kafka
+// user may no longer see, so confirm asks for the topic by its name. If wait is true, confirm first
+// gives the topic time to appear. One such wait is enough for all missing topics.
 func (d deletedInputs) confirm(ctx context.Context, topic string, wait bool) error {
 	if wait {
 		topics := topicFinder{settings: d.settings, kafka: d.kafka, status: d.status}

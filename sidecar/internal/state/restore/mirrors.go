@@ -22,14 +22,16 @@ import (
 // cluster. The stored offsets mean nothing there. This file recognizes that case, and makes the
 // error suggest the --seek that continues at the offsets which the mirror has translated.
 
-// mirrorCheck refuses replaced input topics that seem to be copies, whose records --accept-loss
-// would count twice. Kafka deletes a group's offsets with their topic. So if the job's group has
-// offsets in the new topic, somebody has translated them, and the error offers --seek.
+// mirrorCheck refuses replaced input topics that seem to be copies. The usual remedy for a replaced
+// topic, --accept-loss, would read the copy as new input, and so count its records twice.
+//
+// Kafka deletes a group's offsets with their topic. So if the job's group has offsets in the new
+// topic, somebody has translated them, and the error offers --seek.
 type mirrorCheck struct {
 	settings *settings.Settings
 	kafka    *kafka.Cluster
 	catalog  *checkpoint.Catalog
-	// txns is nil beside a running job.
+	// txns is nil if the check runs beside a running job, and not as part of an attempt.
 	txns   *txsink.Transactions
 	layout Layout
 	// fromSavepoint is true if the positions are those of --from-savepoint.
@@ -93,7 +95,7 @@ func (c mirrorCheck) replacement(ctx context.Context, p record.Position, resumin
 		return "", nil
 	}
 
-	// The consumer reports an error of the lookup.
+	// An error in getting the topic's metadata is ignored here, because the consumer reports it later.
 	if t, err := c.kafka.Topic(ctx, p.Topic); err == nil && record.TopicID(t.ID).Replaces(p.TopicID) {
 		return p.Source, &consumer.RecreatedError{
 			Source: p.Source, Topic: p.Topic, Partition: -1, Old: p.TopicID, New: record.TopicID(t.ID),
@@ -144,9 +146,10 @@ func (c mirrorCheck) offerMove(ctx context.Context, lost *failure.LostLedgerErro
 }
 
 // withoutOffer returns the error for a job in another Kafka cluster in which no input seems to be
-// mirrored. For lost itself, the command line prints a ready command with --accept-loss. That would
-// be bad advice if the job has read any input: until the mirror has translated the offsets, a
-// mirrored topic looks like one that was created again. The result is then an untranslatedError.
+// mirrored. If it returns lost unchanged, the command line prints a ready command with
+// --accept-loss. That would be bad advice if the job has read any input: until the mirror has
+// translated the offsets, a mirrored topic looks like one that was created again. The result is then
+// an untranslatedError.
 func withoutOffer(lost *failure.LostLedgerError, read []record.Position, group string) error {
 	if !slices.ContainsFunc(read, func(p record.Position) bool { return p.Offset > 0 }) {
 		return lost
@@ -182,7 +185,9 @@ func (c mirrorCheck) offerMoveFrom(
 ) error {
 	ledger := c.settings.Ledger
 	replaced := func(t checkpoint.Topic) bool { return t.Topic == ledger && ledgerID.Replaces(t.ID) }
-	hasMoved := applied.LeftTopicSince(seeksIn(s.Plan)) // the group no longer has the savepoint's offsets
+	// If a --seek has moved a source to another topic since the savepoint, the group's offsets no
+	// longer correspond to the savepoint, so a --seek to that group must not be offered.
+	hasMoved := applied.LeftTopicSince(seeksIn(s.Plan))
 	if hasMoved || settings.AcceptsLoss(c.settings, ledger) || !slices.ContainsFunc(s.Outputs, replaced) {
 		return nil
 	}

@@ -23,9 +23,10 @@ type Base struct {
 	// Savepoint is the savepoint that the job was started from, or nil.
 	Savepoint *checkpoint.Origin
 	InFlight  []record.InFlight
-	// Cursors has an entry for each partition of each sink that delivers, also in a new job.
+	// Cursors has an entry for each partition of each sink that delivers to a service, even in a
+	// new job.
 	Cursors []record.Position
-	// TableFiles are the stored files of sources.
+	// TableFiles are the stored copies of the files from which sources read their tables.
 	TableFiles []checkpoint.TableFile
 }
 
@@ -38,24 +39,28 @@ type Point struct {
 	// Run names the files of the attempt in the checkpoint store.
 	Run  string
 	Base Base
-	// GroupOffsets are the positions of the new sources that start at a consumer group's offsets, or
-	// at a relative time. They include those of any later start that Cutoffs depends on.
+	// GroupOffsets are the first positions of new sources, where the coordinator must find them so
+	// that all workers agree. One example is a start at a consumer group's offsets;
+	// newSources.needingOffsets lists all cases.
 	GroupOffsets []record.Position
-	// Seeks are the requests that the job has applied. Base.Positions has the result of the new ones.
+	// Seeks are the values of --seek that the job has applied so far. If this attempt is the first
+	// to apply one, Base.Positions already has the resulting offsets.
 	Seeks seek.History
-	// Translated are the positions that the new requests have taken from the job's own group.
+	// Translated are the positions that a new --seek has copied from the job's own consumer group,
+	// for example after a mirror has translated the group's offsets for another Kafka cluster.
+	// Without this list, the job would take those offsets for the commits of another consumer.
 	Translated []record.Position
 	// Cutoffs tells which windows have an incomplete input.
 	Cutoffs cutoff.ByOperator
-	// Bound is nil in a job without --until. Ends has, for each source of the plan, the offset of
-	// each partition at which reading stops.
+	// Bound is where the input of a job with --until ends, and is nil in other jobs. Ends has, for
+	// each source of the plan, the offset of each partition at which reading stops.
 	Bound *checkpoint.Bound
 	Ends  map[string][]int64
 	// Repair is nil unless a repair is under way. Ends then has the offsets at which its replay
 	// stops.
 	Repair *checkpoint.Repair
-	// WrittenBefore describes the outputs before the attempt's first write. It is nil without
-	// transactions.
+	// WrittenBefore tells which records the output topics had before the attempt's first write,
+	// which a repair needs to know. It is nil without transactions.
 	WrittenBefore *checkpoint.Written
 	// Transitions say which stored state each operator continues with.
 	Transitions []topology.Transition
@@ -65,13 +70,15 @@ type Point struct {
 	FromSavepoint bool
 	// Claimed is the savepoint that the job deletes after its next checkpoint, or nil.
 	Claimed *checkpoint.Saved
-	// EarlierRevisions has the revisions that earlier releases give to the same pipeline. It may be
-	// empty if the job has no rebuild.
+	// EarlierRevisions has the revisions that earlier releases of Weir compute for the same
+	// pipeline. They let the job recognize a rebuild that such a release has requested, so they are
+	// computed only if a rebuild is requested or a repair is under way.
 	EarlierRevisions []string
 
 	// deleted are the sources of Base.Positions whose topics no longer exist.
 	deleted map[string]bool
-	// rewound is the input that the last rollback still has to read again, if it has no repair.
+	// rewound is the input that the job still has to read again after its last rollback. It is set
+	// only for a rollback that does not correct the output topics, and so is not a repair.
 	rewound rewoundInput
 }
 

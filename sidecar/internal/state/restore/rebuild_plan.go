@@ -18,9 +18,9 @@ import (
 // This file plans a rebuild without starting it. The command weir rebuild uses that to show what
 // would happen, and the coordinator uses the same code when it begins the rebuild.
 
-// PlanRebuild returns what a coordinator would make of a request after the checkpoint last. It
-// changes nothing. standIn, unless it is nil, replaces the savepoint of the request, which then need
-// not have its files yet.
+// PlanRebuild returns the plan that a coordinator would make for request after the checkpoint last.
+// It changes nothing. If standIn is not nil, it is used in place of the request's savepoint, so
+// that a caller can try a savepoint whose files have not been written yet.
 func PlanRebuild(
 	ctx context.Context, s settings.Settings, brokers *kafka.Cluster, catalog *checkpoint.Catalog,
 	last *checkpoint.Manifest, request *checkpoint.Rebuild, standIn *checkpoint.Saved,
@@ -40,6 +40,7 @@ func PlanRebuild(
 	if err := planner.tryKeptState(ctx, plan); err != nil {
 		return nil, err
 	}
+	// In this dry run, startOver only checks that the rebuild's initial state can be restored.
 	_, err = rebuild.startOver(ctx, plan)
 	return plan.Rebuild, err
 }
@@ -96,8 +97,10 @@ func (p rebuildPlanner) job(l Layout) *repair.Job {
 	return newRepairJob(p.settings, p.kafka, p.catalog, l, p.last)
 }
 
-// plan decides what the rebuild computes again, and in which layout. If it keeps the state of an
-// output, it prefers the order of joins, the timestamps and the key groups of the last checkpoint.
+// plan decides what the rebuild computes again, and in which layout. If the rebuild has no
+// savepoint and keeps the state of an output, the layout is fitted to the last checkpoint, from
+// which that state comes. It then has the same order of joins, timestamp precision and number of
+// key groups.
 func (p rebuildPlanner) plan(ctx context.Context, request *checkpoint.Rebuild) (plan plannedRebuild, err error) {
 	plan.catalog = p.catalog
 	var from *checkpoint.Savepoint
@@ -169,6 +172,8 @@ func (p rebuildPlanner) tryKeptState(ctx context.Context, plan plannedRebuild) e
 
 	entries := stored.CheckpointEntries(stored.Checkpoint{Manifest: p.last}, p.settings, p.catalog)
 	for _, obstacle := range entries.Try(ctx, continuing, list) {
+		// NeedsStop means that only this checkpoint has the problem, and that the last checkpoint
+		// of a graceful stop would not. That is no reason to refuse the plan.
 		if !obstacle.NeedsStop {
 			return obstacle.Err
 		}
@@ -189,7 +194,8 @@ func (p rebuildPlanner) misfit(ctx context.Context, plan plannedRebuild, m *chec
 	if source := tablefiles.FirstChanged(ctx, p.settings.Graph.Files(), m.TableFiles); source != "" {
 		return "it was computed with another file for source " + source, nil
 	}
-	// Both must leave the same queries out of the replay, because m has no state for those.
+	// The replay that computed m and this plan must keep the same queries, because m has no state
+	// for the queries that its replay left out.
 	if !slices.Equal(m.Repair.Kept, r.Kept) ||
 		!slices.Equal(m.Repair.KeptSteps, r.KeptSteps) {
 		return "it was computed for another set of queries", nil

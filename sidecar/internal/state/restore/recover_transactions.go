@@ -33,8 +33,8 @@ type inDoubtTransactions struct {
 }
 
 // resolve commits or aborts the previous attempt's transactions and returns the last
-// commit record, or nil. It fails if the brokers do not respond, because another instance may be
-// able to reach them.
+// commit record, or nil. If the brokers do not respond, it fails after a timeout instead of waiting
+// on, because another instance may be able to reach them and run the job.
 func (t inDoubtTransactions) resolve(ctx context.Context) (*txsink.Witness, error) {
 	start := t.settings.Timeouts.Start
 	asking, cancel := progress.WithTimeout(ctx, start, failure.ErrStartTimeout)
@@ -48,6 +48,7 @@ func (t inDoubtTransactions) resolve(ctx context.Context) (*txsink.Witness, erro
 	ctx, cancelResolving := progress.WithTimeout(ctx, duplicate.WatchPeriod(t.settings)+resolveTimeoutFactor*start,
 		errResolveTimeout)
 	defer cancelResolving()
+	// Recovery fences the previous producer, so first make sure that no other instance runs the job.
 	if err := t.duplicates.CheckTransactions(ctx, t.txns, hint); err != nil {
 		return nil, err
 	}
@@ -94,7 +95,8 @@ func (t inDoubtTransactions) formerOutputs(
 	return t.remaining(ctx, topics)
 }
 
-// remaining leaves out the topics that were deleted or recreated, or that the job's ACLs now hide.
+// remaining returns those of topics whose markers can still be checked. It leaves out the topics that
+// were deleted or recreated, or that the job's ACLs now hide.
 func (t inDoubtTransactions) remaining(ctx context.Context, topics []checkpoint.Topic) (list []txsink.Output, _ error) {
 	for _, was := range topics {
 		exists, err := t.kafka.Exists(ctx, was.Topic)

@@ -16,8 +16,9 @@ import (
 )
 
 // After a rebuild or a rollback, the job reads some input for the second time. A record that had
-// failed and was redriven is in that input twice, as the original and as the copy. This file finds
-// the range that is read again, so that the workers can leave out the copies.
+// failed may have been redriven, which means copied from the dead letters back into its input topic.
+// It is then in that input twice, as the original and as the copy. This file finds the range that is
+// read again, so that the workers can leave out the copies.
 
 // replayRange keeps track of the input that the job reads for the second time.
 type replayRange struct {
@@ -37,14 +38,16 @@ type rewoundInput struct{ starts, ends []record.Position }
 // other attempt, it returns the input that the last rollback still has to read again. last is the
 // checkpoint that the attempt follows.
 func (r replayRange) track(ctx context.Context, last *checkpoint.Manifest) (rewoundInput, error) {
-	// The corrections begin with this attempt: the last checkpoint still belongs to a rebuild's
-	// replay.
+	// The corrections begin with this attempt, because the last checkpoint still belongs to a rebuild's
+	// replay. Only such a checkpoint has Former, the manifest to which a cancellation would return.
 	if r.repair.In(checkpoint.Correcting) && last.Repair.Former().Name != "" {
 		return rewoundInput{}, r.catalog.RecordReplay(ctx, last)
 	}
 
 	rewound, err := r.findRewoundInput(ctx)
-	if errors.Is(err, checkpoint.ErrUnreadable) || failure.IsFinal(err) { // the job can run without those files
+	// The rollback's record or its savepoint may be lost or damaged. A retry would not help, and the
+	// job can run without them, so that is only a warning.
+	if errors.Is(err, checkpoint.ErrUnreadable) || failure.IsFinal(err) {
 		r.status.Warn("if the last rollback is still replaying, it may count a redriven record twice: " + err.Error())
 		return rewound, nil
 	}
@@ -64,7 +67,9 @@ func (r replayRange) findRewoundInput(ctx context.Context) (rewound rewoundInput
 		return rewound, nil
 	}
 	left, err := r.catalog.Replay(ctx, origin.Replayed)
-	if errors.Is(err, checkpoint.ErrNotFound) { // the job was rewound with flags
+	// Only a requested rollback stores the positions that it leaves. A start with --from-savepoint
+	// does not.
+	if errors.Is(err, checkpoint.ErrNotFound) {
 		return rewound, nil
 	}
 	if err != nil || !slices.ContainsFunc(left.Positions, r.startsBefore) {

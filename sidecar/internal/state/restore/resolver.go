@@ -26,7 +26,8 @@ type Options struct {
 	Lease      *statedir.Lease
 	Status     *status.Tracker
 	Duplicates *duplicate.Detector
-	// Shutdown ends the wait for a consumer group.
+	// Shutdown interrupts a source that starts at the offsets of a consumer group, and waits for
+	// that group to have no members.
 	Shutdown osprocess.Shutdown
 	// Owner returns the ID that this instance, or its cluster, puts into the names of runs.
 	Owner func() string
@@ -37,7 +38,9 @@ type Options struct {
 // Resolver finds the starting point of each attempt. The coordinating goroutine owns it.
 type Resolver struct {
 	Options
-	// HandsOver is true once the cluster has chosen another revision.
+	// HandsOver is true once the cluster has chosen another revision than this instance's. A
+	// rebuild that has put off its pause until that switch then begins the pause; see
+	// repair.Orders.Pauses.
 	HandsOver bool
 	// kafkaVerified is true once the brokers are known to be those of the job's checkpoints.
 	kafkaVerified bool
@@ -45,12 +48,13 @@ type Resolver struct {
 	startsNoted bool
 	// firstBegan is when the first attempt began.
 	firstBegan time.Time
-	// subtasks is the number of subtasks in all plans. It is 0 until the first plan.
+	// subtasks is the job's number of subtasks. It is chosen for the first plan, and is 0 before
+	// that. Later plans reuse it, so that an added partition does not rescale the job.
 	subtasks int
 	// revision caches ownRevision.
 	revision string
-	// overtaken counts the attempts that have failed because another producer wrote the same key to a
-	// former output; see errOvertaken.
+	// overtaken counts the attempts that have failed because another producer wrote one of the keys
+	// that the job was writing to a former output. At maxOvertaken the job stops retrying.
 	overtaken atomic.Int32
 }
 
@@ -77,7 +81,9 @@ func (r *Resolver) Resolve(ctx context.Context, l Layout, txns *txsink.Transacti
 		p.advanceRepair,
 		p.trackRereadInput,
 		p.noteDestinations,
-		p.keepSavepoint, // follows all refusals, so that a refused edit displaces no older savepoint
+		// This comes after every phase that can refuse an edit. A savepoint for a refused edit
+		// could push an older automatic savepoint out of retention.
+		p.keepSavepoint,
 		p.advise,
 	)
 	if err != nil {

@@ -23,14 +23,15 @@ type seekApplier struct {
 	sources     []topology.Source
 	// applied has the values of --seek that earlier attempts have carried out.
 	applied seek.History
-	// repair may be nil. A move marks its outputs as partial.
+	// repair may be nil. If a source is moved, the replay may lack input, so the outputs of the repair
+	// are marked Partial: a key without a result then keeps its row.
 	repair *checkpoint.Repair
 }
 
 // seekResult has the positions and the history after the new values of --seek.
 type seekResult struct {
 	positions []record.Position
-	// translated are the positions that were taken from the job's own group.
+	// translated are the positions that were taken from the offsets of the job's own consumer group.
 	translated []record.Position
 	applied    seek.History
 }
@@ -74,7 +75,8 @@ func (s seekApplier) apply(ctx context.Context, positions []record.Position) (se
 }
 
 // fitMoves refuses a --seek that would move a source while a repair replays it up to fixed offsets.
-// A rollback that is just beginning has no such offsets yet, but may then lack input.
+// A rollback that is just beginning has no such offsets yet, so the move is allowed. Its replay may
+// then lack input, so fitMoves marks its outputs as Partial.
 func (s seekApplier) fitMoves() error {
 	r, moves := s.repair, pendingMoves(s.settings, s.applied)
 	if len(moves) == 0 || !r.In(checkpoint.Pausing, checkpoint.Replaying) {

@@ -14,8 +14,9 @@ import (
 // transition for each operator, which says whether its state is kept, converted or dropped. A start
 // is refused if state would be lost, unless a flag accepts that.
 
-// Continuing returns s with the graph that continues from the stored state; see topology.GraphFor.
-// Transitions needs these settings, and so does each function that takes its result.
+// Continuing returns s with the form of its graph that best fits the stored state. A SQL script can
+// have several forms, for example with different join orders; see topology.GraphFor. Transitions
+// needs these settings, and so does each function that takes its result.
 func Continuing(s *settings.Settings, from State) *settings.Settings {
 	graph := topology.GraphFor(s.Graph, from.Blueprint())
 	if graph == s.Graph {
@@ -34,16 +35,17 @@ func Transitions(s *settings.Settings, from State) ([]topology.Transition, error
 }
 
 // RebuildTransitions returns what happens to each operator of the state from which a rebuild
-// replays. A rebuild corrects formulas, so an aggregate without an alias may continue with another
-// argument.
+// replays. A rebuild often corrects a formula, as from SUM(a) to SUM(a - b). SQL names an aggregate
+// without an alias after its call, so that looks like a new field. Unlike Transitions, this function
+// may then let the corrected aggregate continue with the stored value of the old one.
 func RebuildTransitions(s *settings.Settings, from State) ([]topology.Transition, error) {
 	return transitions(s, from, true)
 }
 
 // transitions compares the stored blueprint with the pipeline. It first adds to the blueprint what
-// the job graph does not show: the sources that have offsets, their clocks, and the in-flight
-// records. Dropping the state of one step can change what happens to others, so it repeats the
-// comparison until no further step is given up. Finally it adds advice to the losses.
+// the job graph does not show: the sources that have offsets, their progress in event time, and the
+// in-flight records. Dropping the state of one step can change what happens to others, so it repeats
+// the comparison until no further step is given up. Finally it adds advice to the losses.
 func transitions(s *settings.Settings, from State, rebuilding bool) ([]topology.Transition, error) {
 	before, err := topology.ParseBlueprint(from.Blueprint())
 	if err != nil {
@@ -54,6 +56,7 @@ func transitions(s *settings.Settings, from State, rebuilding bool) ([]topology.
 	}
 	before.NoteClocks(from.Offsets())
 	before.NoteInFlight(inFlightOf(from)...)
+	// Saved tells the comparison that a rebuild replays from this state.
 	before.Saved, before.Recreated = rebuilding, s.Restore.Recreated
 	list := compare(s, from, before)
 	for declineConversions(flagsFor(s, list), before, list) {
@@ -64,8 +67,9 @@ func transitions(s *settings.Settings, from State, rebuilding bool) ([]topology.
 	return list, nil
 }
 
-// compare tells what becomes of each stored operator in the new pipeline. It leaves out the losses,
-// the nulls and the warnings about fields of operators that have no entries.
+// compare tells what becomes of each stored operator in the new pipeline. An operator without
+// entries has nothing to lose. For such an operator, compare clears the losses, the warnings about
+// fields, and the marks that stored rows lack a field (Nulls).
 func compare(s *settings.Settings, from State, before *topology.Blueprint) []topology.Transition {
 	// --same-keys declares that an operator's new key expression yields the same keys as the old
 	// one. The flag may name the operator, or its view in a SQL script.

@@ -52,12 +52,14 @@ func CheckpointEntries(c Checkpoint, s *settings.Settings, catalog *checkpoint.C
 // SavepointEntries returns the entries of a savepoint.
 func SavepointEntries(s Savepoint) Entries {
 	overtaken := s.InFlightRecords(nil)
-	overtaken.Files = slices.Clone(overtaken.Files) // InFlight.Check changes those of s
+	// InFlight.Check rewrites the list in s to fit the edited pipeline. This copy stays as stored.
+	overtaken.Files = slices.Clone(overtaken.Files)
 	return Entries{State: s, Groups: s.Groups, Taken: s.Taken, Walk: s.Walk, overtaken: overtaken}
 }
 
 // Convert emits the entries with which the operator of t starts in a job with the given number of key
-// groups. dir is a path that only this call uses. progress is called for each entry that is read.
+// groups. dir is the prefix of its scratch directories, and no other call may use it. progress is
+// called for each entry that is read.
 //
 // An entry that cannot be converted gives a *failure.StateValueError, unless the cause already
 // tells the user what to do. Errors that may quote stored data are wrapped by package redact.
@@ -78,7 +80,8 @@ func (e Entries) Convert(
 	converter := t.Converter(e.Groups, groups, e.Taken, time.Now())
 	converter.UseScratch(filepath.Dir(dir))
 	err := topology.ConvertAll(t, converter, walk, emit)
-	if walkErr == nil { // walk redacts its own errors, except those of the store
+	// An error from walk is either redacted already, or comes from the store and quotes no data.
+	if walkErr == nil {
 		err = redact.Wrap(err)
 	}
 	if scratch, ok := errors.AsType[*os.PathError](err); ok && errors.As(err, new(*topology.MigrationError)) {
@@ -114,8 +117,10 @@ type Obstacle struct {
 	Refused, NeedsStop bool
 }
 
-// Try runs the conversions in list that may refuse an entry, and Forward. It discards their results,
-// and reads nothing if there is no such work. It may run beside the job.
+// Try returns the obstacles that a start with the transitions in list would meet. It runs each
+// conversion that may refuse an entry. If waiting records must move to another step, it also runs
+// the method Forward, which does that. It discards all results, and reads nothing if there is no
+// such work. It may run beside the job.
 func (e Entries) Try(ctx context.Context, s *settings.Settings, list []topology.Transition) (found []Obstacle) {
 	forwarding := slices.IndexFunc(list, func(t topology.Transition) bool { return topology.Forwards(&t) })
 	conversions := slices.DeleteFunc(slices.Clone(list), func(t topology.Transition) bool {
@@ -161,8 +166,8 @@ func (e Entries) try(ctx context.Context, s *settings.Settings, t *topology.Tran
 	return errors.Join(err, scratch.Close())
 }
 
-// tryPin protects c from a running job until release is called. A failure is only a warning, because
-// the check must also work with read-only access to the store.
+// tryPin is like c.Pin, but a failure is only a warning. A pin is written to the store, and Try must
+// also work with read-only access.
 func tryPin(ctx context.Context, catalog *checkpoint.Catalog, c Checkpoint, log *slog.Logger) (release func()) {
 	release, err := c.Pin(ctx, catalog, log)
 	if err != nil {
@@ -174,8 +179,8 @@ func tryPin(ctx context.Context, catalog *checkpoint.Catalog, c Checkpoint, log 
 	return release
 }
 
-// Pin protects c from a running job until release is called. It fails with checkpoint.ErrNotFound
-// if the job has deleted c.
+// Pin keeps a running job from deleting c until release is called. It fails with
+// checkpoint.ErrNotFound if the job has deleted c.
 func (c Checkpoint) Pin(ctx context.Context, catalog *checkpoint.Catalog, log *slog.Logger) (release func(), _ error) {
 	pin, err := pinCheckpoint(ctx, catalog, c)
 	if err != nil {

@@ -27,8 +27,9 @@ import (
 const forwardedFileBytes = 4 << 20
 
 // Forward makes in-flight files of the waiting records whose steps an edit has removed or rekeyed.
-// It passes the files to keep in their order, each with a handle that has no blob yet. The caller
-// must have called plan.ChooseFeatures.
+// It calls keep for each file, in order, with the file's description for a checkpoint and its
+// content. The description names no stored file yet. The caller must have called
+// plan.ChooseFeatures, because that may replace the steps to which the records are addressed.
 func (e Entries) Forward(
 	ctx context.Context, s *settings.Settings, plan *topology.Plan, list []topology.Transition,
 	keep func(record.InFlight, []byte) error,
@@ -59,7 +60,8 @@ func (e Entries) Forward(
 	return files.flush()
 }
 
-// tryForward forwards the records on trial, with a plan of its own, and discards the files.
+// tryForward checks whether Forward would succeed. It runs Forward with a plan of its own, and
+// discards the files.
 func (e Entries) tryForward(ctx context.Context, s *settings.Settings, list []topology.Transition) error {
 	plan, err := inputs.StoredPlan(s, e.Offsets(), 1)
 	if err != nil {
@@ -67,7 +69,9 @@ func (e Entries) tryForward(ctx context.Context, s *settings.Settings, list []to
 	}
 	list = slices.Clone(list)
 	plan.ChooseFeatures(list, func(topology.StateFeature) bool { return true })
-	for _, rows := range plan.FormerRows(list) { // no step of the plan has to process them
+	// Former rows wait for a topic that the pipeline no longer writes. No step of the plan processes
+	// them, so they need no check.
+	for _, rows := range plan.FormerRows(list) {
 		rows.Discard()
 	}
 	return e.Forward(ctx, s, plan, list, func(record.InFlight, []byte) error { return ctx.Err() })

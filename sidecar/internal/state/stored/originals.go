@@ -16,19 +16,20 @@ import (
 )
 
 // In-flight records that no longer fit the pipeline can be replaced by the input records that they
-// came from, their originals. reread.go makes a claim for each. This file fetches the claimed
-// records from Kafka, and writes them as a new file of in-flight records.
+// came from, their originals. reread.go makes a claim for each, which has the partition and offset of
+// the original, and the steps that must get it. This file fetches the claimed records from Kafka,
+// and writes them as a new file of in-flight records.
 
 const (
 	// maxOriginalBytes limits Originals.File.
 	maxOriginalBytes = 256 << 20
-	// maxGap is the most offsets between two claims that one scan covers.
+	// maxGap is the largest distance, in offsets, between consecutive claims that share one scan.
 	maxGap = 10_000
 )
 
 // Originals is an in-flight file with the input records that replace in-flight records.
 type Originals struct {
-	// Handle has no blob yet.
+	// Handle describes File. Its blob, the reference to the stored file, is unset until File is stored.
 	Handle  record.InFlight
 	File    []byte
 	Records int
@@ -72,7 +73,8 @@ func (o *originalReader) read(ctx context.Context, connection kafka.Options, all
 	return nil
 }
 
-// merged sorts claims by partition and offset, and makes one of those for the same record.
+// merged sorts claims by partition and offset, and combines the claims for the same input record
+// into one that has all their addresses.
 func merged(all []claim) (list []claim) {
 	order := func(a, b claim) int {
 		return cmp.Or(cmp.Compare(a.at.Source, b.at.Source), cmp.Compare(a.at.Partition, b.at.Partition),
@@ -98,7 +100,7 @@ func (o *originalReader) readSource(ctx context.Context, source *topology.Source
 	}
 	topic, err := o.client.Describe(ctx, source.Topic)
 	if errors.Is(err, scan.ErrNoTopic) {
-		topic = &scan.Topic{Name: source.Topic}
+		topic = &scan.Topic{Name: source.Topic} // it has no partitions, so all claims are refused
 	} else if err != nil {
 		return err
 	}
@@ -161,8 +163,9 @@ func (o *originalReader) refuse(c claim, obstacle string) {
 	o.refusal.Obstacle = obstacle
 }
 
-// add appends in, the input record of claim c, to the file. Records for the same steps share a
-// channel. Once the file is full, add refuses the claim instead.
+// add appends in, the input record of claim c, to the file. The file groups its records into
+// channels, one for each list of receiving steps. Once the file is full, add refuses the claim
+// instead.
 func (o *originalReader) add(c claim, in *scan.Record) (err error) {
 	if len(o.File) >= maxOriginalBytes {
 		o.refuse(c, fmt.Sprintf("their input records exceed %d MiB", maxOriginalBytes>>20))

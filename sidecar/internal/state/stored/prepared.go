@@ -12,10 +12,12 @@ import (
 )
 
 // Prepared returns the commit records of the checkpoints whose manifests are stored, and which may
-// therefore still be committed. hint is the last visible commit record, or nil. The result has the
-// checkpoints that follow hint without a gap, all from one run. A run is the name under which one
-// attempt stores its files. If several runs tried the same checkpoint number, only the latest can
-// have an open transaction, because each run fenced the earlier ones.
+// therefore still be committed. hint is the last commit record that can be read from the ledger, or
+// nil.
+//
+// The result has the checkpoints that follow hint without a gap, all from one run. A run is the name
+// under which one attempt stores its files. If several runs tried the same checkpoint number, only
+// the latest can have an open transaction, because each run fenced the earlier ones.
 func Prepared(
 	ctx context.Context, catalog *checkpoint.Catalog, hint *txsink.Witness, logger *slog.Logger,
 ) ([]txsink.Witness, error) {
@@ -28,7 +30,8 @@ func Prepared(
 		return nil, err
 	}
 	var run string
-	for _, r := range refs { // by checkpoint, and within one by run
+	// refs is sorted by checkpoint and then by run, so the last match is the latest run.
+	for _, r := range refs {
 		if r.Checkpoint == after+1 {
 			run = r.Run
 		}
@@ -57,7 +60,9 @@ func Prepared(
 	return found, nil
 }
 
-// MakeDurable syncs the manifests that Prepared has found. Call it before they are committed.
+// MakeDurable syncs the manifests that Prepared has found. Call it before they are committed. Their
+// writer may have been killed just before its last fsync, and a power failure could then lose the
+// manifest of a committed checkpoint.
 func MakeDurable(catalog *checkpoint.Catalog, prepared []txsink.Witness) error {
 	for _, w := range prepared {
 		if err := catalog.Sync(w.Manifest.Name); err != nil {

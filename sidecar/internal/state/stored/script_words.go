@@ -12,7 +12,8 @@ import (
 // InScript rewords an error for the author of a SQL script. A refusal names a step of the compiled
 // pipeline, which that author has never seen. If err contains a scriptnames.Refusal, the result
 // uses the names in the script instead, also for the suggested --drop-state. list has the
-// transitions that were refused. Any other error is returned as it is.
+// transitions that were refused. Any other error is returned as it is, and so is every error if the
+// pipeline does not come from a script.
 func InScript(s *settings.Settings, list []topology.Transition, err error) error {
 	names := topology.ComparedNames(s.Graph, list)
 	refusal, isRefusal := errors.AsType[scriptnames.Refusal](err)
@@ -24,9 +25,11 @@ func InScript(s *settings.Settings, list []topology.Transition, err error) error
 	return refusal.Worded(scriptnames.StepWords{Subject: names.Step(step), DropName: soleDropName(s, list, step)})
 }
 
-// soleDropName returns a value of --drop-state that drops nothing besides the records of step. The
-// name of the step's view is too wide if another step of that view has waiting records to forward,
-// has a conversion that may fail, or loses state. The result is then the step's own name.
+// soleDropName returns a value of --drop-state that drops nothing besides the records of step.
+//
+// The usual value is the name of the step's SQL view, but that applies to all steps of the view. It
+// would also give up data of another such step if that step has waiting records that the edit sends
+// on elsewhere, has a conversion that may fail, or loses state. The result is then the step's own name.
 func soleDropName(s *settings.Settings, list []topology.Transition, step string) string {
 	names := topology.ComparedNames(s.Graph, list)
 	alsoAtRisk := func(t topology.Transition) bool {

@@ -1,5 +1,6 @@
 // Package groupstart finds the positions of a source that starts at the offsets of a consumer group,
-// or at a time relative to its first start. All instances must agree on either.
+// or at a time relative to its first start. In both cases the result depends on when it is looked
+// up, and all instances must use the same one.
 //
 // Only the coordinator reads the group, and it sends the positions to all instances. They become
 // durable with the first checkpoint. An attempt that ends earlier has committed no results, so the
@@ -41,13 +42,13 @@ type Reader struct {
 type Source struct {
 	Name  string
 	Start topology.Start
-	// Topics are the sources of the plan that stand for it.
+	// Topics has one source of the plan for each topic that this source reads.
 	Topics []topology.Source
 	// AcceptLoss permits offsets that are out of range. The consumer then skips the gap.
 	AcceptLoss bool
 }
 
-// Partitions returns the partitions of all topics of s.
+// Partitions returns the partitions of all topics of s. A topic's Owner has an element for each.
 func (s *Source) Partitions() (all []kafka.TopicPartition) {
 	for _, t := range s.Topics {
 		for p := range int32(len(t.Owner)) { //nolint:gosec // the number of partitions fits
@@ -58,8 +59,9 @@ func (s *Source) Partitions() (all []kafka.TopicPartition) {
 }
 
 // Positions waits until the group of s has stopped, and returns its offsets. For a partition in
-// which the group has no offset, Start.Otherwise decides. With "latest" it starts at its end, with
-// "earliest" it gets no position, and without the setting Positions fails.
+// which the group has no offset, Start.Otherwise decides. With "latest" it starts at its end. With
+// "earliest" it gets no position, and so is read from its beginning. Without the setting, Positions
+// fails.
 func (r *Reader) Positions(ctx context.Context, s *Source) ([]record.Position, error) {
 	group, err := r.awaitStopped(ctx, s)
 	if err != nil {

@@ -25,7 +25,9 @@ func checkFillNames(s *settings.Settings, resuming map[string]bool, positions []
 			continue
 		}
 
-		for _, p := range positions { // those of a fork have the name of another job
+		// The default topic begins with the job's name. A job that was started from another job's
+		// savepoint has positions with that other name, so only the rest of the topic is compared.
+		for _, p := range positions {
 			if Node(s.Graph, p.Source) == nil && strings.HasSuffix(p.Topic, in.Topic("", p.Source)) {
 				return &consumer.RenamedSourceError{Topic: p.Topic, Old: p.Source, New: node.Name}
 			}
@@ -40,8 +42,8 @@ type sourceError interface {
 	Loss() string
 }
 
-// changedFillError rewords an error about the name or the topic of a source with fill. Its author
-// has usually chosen neither.
+// changedFillError rewords an error about the name or the topic of a source with fill. Weir usually
+// generates both, so the original error would mean little to the pipeline's author.
 type changedFillError struct{ sourceError }
 
 func (e changedFillError) Error() string {

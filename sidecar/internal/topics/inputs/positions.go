@@ -70,7 +70,8 @@ func StartOf(s topology.Start) int64 {
 	switch {
 	case s.Latest:
 		return consumer.StartLatest
-	case s.At.UnixMilli() < 0: // Kafka has no earlier timestamps, and -1 would mean the end
+	// At is unset, or before 1970. Kafka has no negative timestamps, and -1 would mean the end.
+	case s.At.UnixMilli() < 0:
 		return consumer.StartEarliest
 	}
 	return consumer.StartAt(s.At)
@@ -110,7 +111,8 @@ func CheckStoredNames(s *settings.Settings, positions []record.Position) error {
 }
 
 // StoredPlan returns the plan of a job that continues from the positions, without asking brokers. It
-// assumes that every topic has one partition. written are the topics for the patterns of sinks.
+// assumes that every topic has one partition. written are the output topics that a checkpoint
+// lists. They stand in for the topics that the topic_pattern of a sink would match at the brokers.
 func StoredPlan(
 	s *settings.Settings, positions []record.Position, subtasks int, written ...checkpoint.Topic,
 ) (*topology.Plan, error) {
@@ -135,7 +137,8 @@ func StoredPlan(
 	return plan, nil
 }
 
-// Local returns the positions in the job's own Kafka cluster.
+// Local returns the positions in the job's own Kafka cluster, without those of sources that read
+// another cluster.
 func Local(positions []record.Position) []record.Position {
 	return slices.DeleteFunc(slices.Clone(positions), func(p record.Position) bool {
 		return subscription.IsRemote(p.Topic)

@@ -14,7 +14,8 @@ import (
 )
 
 // The start of a source applies only until it has stored offsets. A user who changes it later may
-// expect the job to read from there. So the job notes its starts, and warns of such a change.
+// expect the job to read from there. So the job saves its starts in a note, which is a small text
+// file in the checkpoint store, and warns of such a change.
 
 // The kind and the key of the note that has Starts as JSON. The key has the version of that format.
 const startsKind, startsKey = "sources", "starts-1"

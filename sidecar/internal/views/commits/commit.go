@@ -20,7 +20,7 @@ import (
 
 // Commit is a committed checkpoint. Any goroutine may read it.
 type Commit struct {
-	// Manifest lacks the state handles.
+	// Manifest is a copy without States, the list of state files, which views do not need.
 	checkpoint.Manifest
 	// Epoch is a digest of the job's name and the ID of its ledger topic. Within one epoch,
 	// checkpoint IDs never go back.
@@ -36,8 +36,11 @@ type Commit struct {
 }
 
 // newCommit returns the Commit of m. ledger is the name of the ledger topic. previous is the commit
-// before it, or nil. An edit's rewriting of rows, which the plan lists as a backfill, may still
-// count as under way after the plan has dropped it, because its last rows can be in flight.
+// before it, or nil.
+//
+// While an edit writes the rows of a sink again, the plan in the manifest lists that as a backfill.
+// The last of those rows can still be in flight when the plan stops listing it. The view would then
+// seem complete too early, so the commit takes over the previous list of recomputed sinks.
 func newCommit(m *checkpoint.Manifest, ledger string, previous *Commit) (*Commit, error) {
 	c := &Commit{Manifest: *m, Learned: time.Now()}
 	c.States = nil
@@ -51,8 +54,8 @@ func newCommit(m *checkpoint.Manifest, ledger string, previous *Commit) (*Commit
 	switch {
 	case plan.Backfill != nil:
 		c.recomputed = plan.Backfill.Sinks
-	// The plan has no recomputation, but this checkpoint has in-flight records, and knows of no
-	// settled checkpoint that would prove the earlier work finished.
+	// The plan has no recomputation, but this checkpoint has in-flight records, and its
+	// manifest names no settled checkpoint (LastSettled is 0) that would prove the rows written.
 	case previous != nil && len(m.InFlight) > 0 && m.LastSettled().Checkpoint == 0:
 		c.recomputed = previous.recomputed // the last rows may be in flight
 	}

@@ -17,7 +17,8 @@ const (
 	ledgerPoll   = time.Second
 	// detachedPoll replaces ledgerPoll if the job announces nothing to the instance.
 	detachedPoll = 100 * time.Millisecond
-	// staleAfter is the age from which the instance may have lost its coordinator.
+	// staleAfter is the Commit.Age from which the instance suspects that it has lost its coordinator,
+	// and so also polls the ledger.
 	staleAfter     = 2 * time.Second
 	minRetry       = 20 * time.Millisecond
 	maxRetry       = 2 * time.Second
@@ -37,7 +38,8 @@ type Job interface {
 	Notified() checkpoint.Ref
 	// Reported returns the commit in the job's status, and when the job last had nothing newer.
 	Reported() (checkpoint.Ref, time.Time)
-	// Ledger asks Kafka. Notified and Reported are called only after it has succeeded once.
+	// Ledger reads the last commit from the ledger topic in Kafka. Notified and Reported are called
+	// only after it has succeeded once.
 	Ledger(context.Context) (checkpoint.Ref, error)
 	Manifest(context.Context, checkpoint.Ref) (*checkpoint.Manifest, error)
 }
@@ -56,7 +58,8 @@ type Watcher struct {
 	job    Job
 	ledger string
 	state  atomic.Pointer[State]
-	// Run owns the times of the last successful calls of Job.Ledger and Job.Reported.
+	// These are the times of the last successful calls of Job.Ledger and Job.Reported. Only the
+	// goroutine of Run uses them.
 	ledgerAt, reportedAt time.Time
 }
 
@@ -70,8 +73,9 @@ func NewWatcher(job Job, ledger string) *Watcher {
 // State returns the current state. Any goroutine may call it.
 func (w *Watcher) State() *State { return w.state.Load() }
 
-// Run follows the announcements until ctx ends. Between them, it reads from the status whether the job is
-// idle, and from the ledger whether the instance is cut off.
+// Run follows the commits that the coordinator announces, until ctx ends. If none comes, the job may
+// be idle, or the instance may be cut off from the coordinator. Run polls the job's status to learn
+// of the former, and the ledger to find the commits that it misses in the latter case.
 func (w *Watcher) Run(ctx context.Context) {
 	retry := backoff.Delay{Min: minRetry, Max: maxRetry}
 	for ctx.Err() == nil {
@@ -171,7 +175,9 @@ func (w *Watcher) advance(ctx context.Context, ref checkpoint.Ref) error {
 	if err != nil {
 		return err
 	}
-	if m.Checkpoint != ref.Checkpoint { // a rebuild restores other manifests than the committed one
+	// An attempt announces the last commit with the location of the manifest that it restores. In a
+	// rebuild, that manifest belongs to another checkpoint. After the error, refresh asks the ledger.
+	if m.Checkpoint != ref.Checkpoint {
 		return fmt.Errorf("the manifest of checkpoint %d is not known yet", ref.Checkpoint)
 	}
 	next, err := newCommit(m, w.ledger, current)

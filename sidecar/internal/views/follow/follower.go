@@ -19,13 +19,14 @@ import (
 
 // This file has the loop of a view. For each new commit of the job, it brings the local copy of the
 // topic (the replica) to that checkpoint's end offsets (the cut), and publishes the result. If the
-// copy cannot get there, it loads a new one.
+// copy cannot get there, it loads a new one. A loaded replica also has a changelog: its latest
+// changes, kept in memory for the clients that stream the view.
 
 // The pause after a failure grows to maxRetry, or to maxReload if the whole topic must be read again.
 const minRetry, maxRetry, maxReload = 100 * time.Millisecond, 5 * time.Second, 5 * time.Minute
 
-// applyCost is about how many records can be loaded in the time that one takes to be applied to a
-// large index, which needs a read of the old row.
+// applyCost is about how many times longer it takes to apply a record to a large index than to load
+// it into a new one. Applying is slower because it must read the old row.
 const applyCost = 5
 
 // waitingError is a reason for which only a later checkpoint can be served.
@@ -173,7 +174,7 @@ func (f *follower) publish(ctx context.Context, cut commits.Cut) (err error) {
 	if err := r.read(ctx, cut); err != nil {
 		return err
 	}
-	if r.log == nil {
+	if r.log == nil { // the replica is still loading; finishLoad gives it its changelog
 		cut, err = f.finishLoad(ctx, cut)
 	} else {
 		err = r.sweep(ctx, cut.Position())
@@ -214,8 +215,9 @@ func (f *follower) cutOf(known *commits.State) (commits.Cut, error) {
 }
 
 // readsOn reports whether the current replica should read on to the cut. It should not if it cannot
-// reach the cut, or if loading a new one would be faster. A backlog that may fit into the changelog
-// is always applied, so that clients who follow the view miss no change.
+// reach the cut, or if loading a new one would be faster and give the same rows (see replaceable). A
+// backlog that may fit into the changelog is always applied, so that clients who follow the view
+// miss no change.
 func (f *follower) readsOn(ctx context.Context, cut commits.Cut) bool {
 	r := f.replica
 	backlog := cut.Position() - r.position()
@@ -240,7 +242,7 @@ func (f *follower) prepare(ctx context.Context, cut commits.Cut) (commits.Cut, e
 
 	cut, err := f.restore(ctx, cut)
 	if err != nil {
-		f.discard() // its rows are not verified
+		f.discard() // it may have rows from a snapshot that could not be verified
 	}
 	return cut, err
 }

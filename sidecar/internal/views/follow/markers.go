@@ -15,20 +15,20 @@ import (
 // view has read. That looks like lost records. So the view reads those markers in time, and
 // remembers that their offsets held nothing else.
 
-// A replica reads the markers once in markerPoll, within markerTimeout. The view cannot advance to
-// a new commit meanwhile.
+// A replica reads the markers at most every markerPoll. The read is limited to markerTimeout, because
+// the view cannot advance to a new commit meanwhile.
 const markerPoll, markerTimeout = 5 * time.Second, time.Second
 
 // markers describes the offsets after a replica's position that are known to hold no record for it.
 type markers struct {
-	// ends has the end of those offsets in each partition. A read does not skip to it, because a log
-	// that loses its end uses the offsets again.
+	// ends has the end of those offsets in each partition. The read of rows does not skip ahead to it. If
+	// the partition's log is truncated, those offsets are used again, and may then hold rows.
 	ends []int64
 	// polled is when the last read of markers ended.
 	polled time.Time
 }
 
-// passMarkers advances markers.ends, at most once in markerPoll. last is the latest known commit.
+// passMarkers advances markers.ends, at most every markerPoll. last is the latest known commit.
 // An idle job writes no markers, so the polls end a minute after the instance has learned of that
 // commit, and begin again with the next one.
 func (f *follower) passMarkers(ctx context.Context, last *commits.Commit) {
@@ -61,6 +61,7 @@ func (r *replica) readMarkers(ctx context.Context) error {
 		return err
 	}
 
+	// Skipped offsets are no gap if they are younger than the topic's compaction lag.
 	r.lag.RuleOut(ctx, cursor)
 	for _, fetched := range records {
 		spans[fetched.Partition].To = min(spans[fetched.Partition].To, fetched.Offset)
@@ -73,15 +74,16 @@ func (r *replica) readMarkers(ctx context.Context) error {
 	return nil
 }
 
-// afterTrim returns the cursor for the rest of spans. A cursor that has passed a trim is replaced,
-// because it could not report another one.
+// afterTrim returns the cursor for the rest of spans. A trim is the removal of the start of a log. A
+// cursor reports only whether it has passed one, so after that it is replaced, or a second trim would
+// go unnoticed. The caller has already checked with noteGaps that the replica can go on.
 func (r *replica) afterTrim(cursor *scan.Cursor, spans []scan.Span) *scan.Cursor {
 	rest, trimmed := slices.Clone(spans), false
 	for p := range int32(len(rest)) {
 		rest[p].From = cursor.Position(p)
 		if cursor.Gaps(p).Trimmed {
 			trimmed = true
-			r.markers.ends[p] = max(r.markers.ends[p], rest[p].From) // noteGaps has accepted this trim
+			r.markers.ends[p] = max(r.markers.ends[p], rest[p].From)
 		}
 	}
 	if !trimmed {

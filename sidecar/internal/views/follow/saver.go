@@ -24,7 +24,8 @@ const (
 	// DefaultSlack is the value of Snapshots.Slack that a job uses. That many records load in less
 	// than a second.
 	DefaultSlack = 100_000
-	// A snapshot is replaced at the age maxSnapshotAge, well before the default compaction lag ends.
+	// A snapshot is replaced at the age maxSnapshotAge. It becomes unusable once compaction removes
+	// records after it, which weir topics create prevents for three days (min.compaction.lag.ms).
 	maxSnapshotAge = 24 * time.Hour
 	// After a snapshot, the next one waits saveRest times as long as it took, and at most maxSavePause.
 	saveRest = 9
@@ -42,8 +43,8 @@ type Snapshots struct {
 	Store *snapshots.Store
 	// A snapshot is due once a load would read more than twice the view's rows, plus Slack records.
 	Slack int64
-	// Coordinates reports whether this instance is the coordinator. The others wait twice as long, and
-	// so write only the views that the coordinator does not serve.
+	// Coordinates reports whether this instance is the coordinator. The other instances have twice the
+	// limits in isDue, so they normally save only the views that the coordinator does not serve.
 	Coordinates func() bool
 	// NewDirectory returns a local directory in which a snapshot is written before its upload.
 	NewDirectory func() (index.Directory, error)
@@ -142,7 +143,9 @@ func (s *saver) isDue(v *Version) bool {
 		tolerated, maxAge = 2*tolerated, 2*maxAge
 	}
 	toLoad := v.Position()
-	// The known snapshot spares a load its offsets only if it fits, is young and is not rejected.
+	// Without a snapshot, a load reads all offsets, whose number is v.Position. With one, it reads the
+	// snapshot's rows in place of the offsets that it covers. The known snapshot counts only if it has
+	// the same scope, is younger than maxAge and is not rejected.
 	if k := s.known; k.Scope == scope && time.Since(k.Created) < maxAge && !s.isRejected(k) {
 		toLoad += k.Rows - k.Position
 	}

@@ -37,7 +37,8 @@ type Version struct {
 	Rows *index.Snapshot
 	// Incomplete tells why the rows may differ from the job's results, or is empty.
 	Incomplete string
-	log        *changelog
+	// log has the latest changes of the rows, for Since.
+	log *changelog
 	// header is for a snapshot of this version. The saver adds its Scope.
 	header snapshots.Header
 }
@@ -77,7 +78,8 @@ func NewView(schema *query.Schema) *View {
 	return v
 }
 
-// State returns the current state, whose rows the caller must not read.
+// State returns the current state. The caller must not read its rows, which may be released at any
+// time; Acquire prevents that.
 func (v *View) State() State {
 	v.mu.Lock()
 	defer v.mu.Unlock()

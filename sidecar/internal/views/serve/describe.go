@@ -8,7 +8,8 @@ import (
 
 // This file describes the views for GET /api/v1/views, for the metrics, and for the job's warnings.
 
-// description is a view in the list of all views.
+// description is a view in the list of all views. Open is true if a row may have other fields besides
+// Columns. Loaded is the share of the topic's offsets that the latest load has read, from 0 to 1.
 type description struct {
 	Name    string     `json:"name"`
 	Aliases []string   `json:"aliases"`
@@ -87,7 +88,8 @@ func (s *Server) Stats() (list []admin.ViewStats) {
 	return list
 }
 
-// Warnings returns the faults of the views for the job's status. They quote no record.
+// Warnings returns the problems of the views, for the job's status. The texts contain no data from
+// records.
 func (s *Server) Warnings() (list []string) {
 	for _, v := range s.views {
 		list = append(list, v.Warnings()...)

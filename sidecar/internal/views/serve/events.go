@@ -21,7 +21,8 @@ type events struct {
 	written time.Time
 }
 
-// openEvents begins a response that ends with ctx or serving. The handler must call end.
+// openEvents begins a response of server-sent events. It ends when ctx ends, or when serving does,
+// which means that the server shuts down. The handler must call end.
 func openEvents(ctx, serving context.Context, w http.ResponseWriter) (e *events, end func()) {
 	setContentType(w, viewhttp.EventStream)
 	w.Header().Set("X-Accel-Buffering", "no") // for nginx
@@ -74,7 +75,9 @@ func (e *events) keepAlive() {
 
 // write sends text at once. It ends the stream if that fails, or takes longer than writeTimeout.
 func (e *events) write(format string, args ...any) {
-	setDeadline(e.w, writeTimeout) // before the check, so that it never undoes an interruption
+	// A shutdown cancels e.ctx and then sets a short deadline. If the long deadline were set after
+	// the check of e.ctx, it could replace the short one, and the write could delay the shutdown.
+	setDeadline(e.w, writeTimeout)
 	if !e.open() {
 		return
 	}

@@ -16,8 +16,8 @@ import (
 // tokenVersion must rise if the meaning of a token or the encoding of package sortkey changes.
 const tokenVersion = 1
 
-// token is the content of such a token. It embeds the checkpoint of its reply, which the next reply
-// must have reached.
+// token is the content of such a token. The embedded floor is the checkpoint of the reply that had
+// the token. The next reply must have reached it, so that the client never goes back to older rows.
 type token struct {
 	floor
 	// Scope is a digest of the view's definition and the request's filters. The other fields are
@@ -34,7 +34,7 @@ func (t token) mark() follow.Mark { return follow.Mark{Position: t.Position, Hor
 func (a answer) floor() floor { return floor{a.Epoch, a.Checkpoint} }
 
 func (t token) encode() string {
-	text, _ := json.Marshal(t) // strings and integers
+	text, _ := json.Marshal(t) // cannot fail for these types of fields
 	return base64.RawURLEncoding.EncodeToString(text)
 }
 

@@ -22,10 +22,12 @@ func (s *Server) await(q *request) (answer, error) {
 	state := q.view.Acquire()
 	a, err := q.accept(state, q.timeout == 0)
 	switch failsOver := viewhttp.FailsOver(q.Request); {
-	// The request is satisfied, or may not wait, or its client prefers another instance to a load.
+	// Return at once if the request is satisfied or may not wait. Do so too if the view is not loaded
+	// yet, and the client would rather ask another instance than wait for that.
 	case err == nil, q.timeout == 0, failsOver && state.Version == nil:
 		return a, err
-	case failsOver && (state.Failed || state.Loaded < 1): // the version will not advance soon
+	// There is a version, but it will not advance soon: the follower has failed, or is loading again.
+	case failsOver && (state.Failed || state.Loaded < 1):
 		return a, refuse(unavailable, "%v", err)
 	}
 
@@ -86,8 +88,8 @@ func (q *request) accept(state follow.State, last bool) (answer, error) {
 //
 // The job may have read a record whose results do not exist yet, as during a retry. The request
 // then waits for a settled checkpoint, whose results reflect that record. It is answered as
-// incomplete instead if its time is up, or if the pipeline delays such results anyway and no
-// records are in flight.
+// incomplete instead if its time is up. It also is if the checkpoint has no in-flight records, and
+// passedBy names a delay: a reason why even a settled checkpoint may lack the record's effect.
 func (q *request) compare(v *follow.Version, last bool) (lacks, incomplete string) {
 	for _, f := range q.floors {
 		// The number of a checkpoint from another epoch says nothing about this one.

@@ -16,8 +16,9 @@ import (
 // For a sum of price by shop, the description may say that the records are rows of (shop, price).
 // An edit that also reads note then knows that they lack it.
 
-// Backlog describes the records that can wait in a step because of a TTL. Such a step usually has none,
-// so this description is no part of its state, and may change freely.
+// Backlog describes the records that can wait in a step because of a TTL. The queue of such a step
+// is usually empty. So this description is kept apart from that of the step's state, and an edit
+// that changes it is not refused for that reason alone.
 type Backlog struct {
 	// Values has the format and the columns of the records. It is zero for a join or a merge.
 	Values keyed.Values `json:"values,omitzero"`
@@ -80,8 +81,9 @@ func DescribeInput(b *Blueprint, o *dag.OperatorNode) (in Backlog) {
 
 // BacklogIn describes the records that can wait in a step of b because of a TTL, if any can.
 func BacklogIn(b *Blueprint, step string) (Backlog, bool) {
-	// The sorted copy of a running aggregate shares the entry of its original. Any other sorted
-	// copy waits for the watermark, and has no entry.
+	// A sorted copy is a second run of a step that takes its records in the order of time. That of
+	// a running aggregate has the same Backlog as its original. Any other sorted copy waits for the
+	// watermark, and has none.
 	if o := b.Operator(step); o != nil && o.State != nil {
 		step = stepname.Owner(step)
 	}

@@ -12,12 +12,13 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// People who inspect state type a key as text, and want to see keys as JSON. State has only bytes,
-// in which the number 7 and the string "7" look alike. The type KeyForm converts in both
+// A user who inspects state enters a key as text, and wants to see keys as JSON. State has only
+// bytes, in which the number 7 and the string "7" look alike. The type KeyForm converts in both
 // directions, with the type of the key expression. It is not the version number in
 // OperatorBlueprint.KeyForm, which dag/key_rules.go explains.
 //
-// ../doc.go defines "key form".
+// That version is called the key form. In the old form 0, {"a":1,"b":2} and {"b":2,"a":1} are two
+// keys. In the canonical form 1, they are one.
 
 // KeyForm tells how to interpret the bytes of an operator's keys. Keys are usually text: strings
 // without quotes, and other values as JSON. The zero value assumes nothing more.

@@ -15,7 +15,7 @@ import (
 // ../doc.go defines "in-flight record".
 
 // repeatable lists the parts of a pipeline that an input record may pass a second time. They store
-// nothing, and make at most one record of each.
+// nothing, and emit at most one result for each input record.
 type repeatable struct {
 	// Sources has the event time of each such source, or nil if it has none.
 	Sources   map[string]*clock `json:"sources,omitempty"`
@@ -77,8 +77,9 @@ func Repeatable(b *Blueprint, operator string) bool {
 	return slices.Contains(b.repeatable.Operators, operator)
 }
 
-// Rereadable reports whether g may read records of a source of before a second time. The source must be
-// a stream with the same event time in both.
+// Rereadable reports whether the new graph g may read records of a source a second time. before
+// describes the pipeline that has read them first. The source must be a stream with the same event
+// time in both.
 func Rereadable(before *Blueprint, g *dag.Graph, source string) bool {
 	was, had := before.repeatable.Sources[source]
 	is, has := streamClocks(g)[source]

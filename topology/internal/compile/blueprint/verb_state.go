@@ -74,7 +74,8 @@ func SetState(o *OperatorBlueprint, state verb.State) {
 	o.StateSpec, _ = json.Marshal(state) // it was read from JSON
 }
 
-// Aggregates reports whether the results of o are aggregates, which contain no input records.
+// Aggregates reports whether o is an aggregate of any kind, whose results summarize its input
+// records and do not copy them.
 func Aggregates(o *OperatorBlueprint) bool {
 	name, _, _ := strings.Cut(o.StateKind, "/")
 	return o.State != nil || name == "aggregate"
@@ -83,7 +84,8 @@ func Aggregates(o *OperatorBlueprint) bool {
 // Accumulators returns the fields of an aggregate over a stream, such as n: count(). It returns nil
 // for any other operator.
 func Accumulators(o *OperatorBlueprint) (fields accumulate.Fields) {
-	// An aggregate with Mirrors reads a table.
+	// Mirrors names the tables from which the state is made, so an aggregate that has any does not
+	// read a stream.
 	if o == nil || !Aggregates(o) || len(o.Mirrors) > 0 {
 		return nil
 	}

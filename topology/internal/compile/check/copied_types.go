@@ -18,9 +18,15 @@ import (
 // copiedTypes finds the type that a field has in its source, if operators have only copied it. The
 // type is nil for a computed field, and where several paths give different types.
 //
-// The rules are frozen, because sinks have registered schemas from their results: value["at"] is a
-// string there even if at is a timestamp. New code uses format.Shape.Types. The types are no part of
-// dag.Lineage, because a source may learn them from its records while the job runs.
+// These rules must not change, even to become more exact, because running sinks have registered the
+// schemas that follow from them. For example, a copy written as value["at"] must stay a string, even
+// if at is a timestamp. New code uses format.Shape.Types instead.
+//
+// The types are searched for on demand, and not recorded in dag.Lineage at compile time, because a
+// source may learn them from its records while the job runs.
+//
+// dag.WholeValue and dag.RecordKey are the names "value" and "key", by which an expression reads the
+// whole value and the key of a record. Only a join has Sides.
 type copiedTypes struct {
 	graph *dag.Graph
 	// known holds the types so far, by stream and name.

@@ -11,8 +11,8 @@ import (
 )
 
 // A section such as postgres: {table: totals} makes the job copy a sink's topic to a destination.
-// Each kind of destination checks its own section. This file calls it, and enforces the rules for
-// all kinds: a sink has at most one destination, and so has a topic.
+// Each kind of destination checks its own section. This file calls those checks, and enforces the
+// rules for all kinds: a sink has at most one destination, and a topic is copied to at most one.
 
 // destination compiles the section of s that selects a destination, if it has one. valid is true if
 // the rest of the sink has compiled.

@@ -4,16 +4,17 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 )
 
-// In the query below, the city depends only on b. If the joins run in the written order, each
-// change of a passes both of them, and both store a. It is cheaper to join b with its city first.
-// Here a is called the fact table, and the tables that it refers to are its dimensions.
+// In the query below, the city depends only on table b. If the joins run in the written order, each
+// change of table a passes both joins, and both store its rows. It is cheaper to join b with its city
+// first. Table a is called the fact table, and the tables that it refers to are its dimensions.
 //
 // The SQL front end provides that order, and reordered.go compiles it as one of Graph.Reordered. A
 // running job keeps the order in which it has stored its state.
 //
-// A new job takes the cheaper order only if aggregates read all such joins. A sink that read one
-// directly would depend on another join key. If an edit then changed that key, a backfill could not
-// correct the rows of every such sink.
+// A new job takes the cheaper order only if aggregates read all such joins. That order gives the
+// last join another join key: a.code instead of b.city in the example. A sink that read the join
+// directly would depend on that key. If an edit then changed the key, there are sinks whose rows a
+// backfill could not correct.
 //
 // Example of dimensions_first:
 //

@@ -18,7 +18,7 @@ import (
 // ../doc.go defines "final row".
 
 // requireTablesForFinalRows reports an operator with final: true whose results are read as a stream.
-// A reader would take the records that make rows final for data.
+// The reader of a stream would mistake the changes that make rows final for new records.
 func (c *compilation) requireTablesForFinalRows() {
 	if len(c.faults) > 0 {
 		return
@@ -43,9 +43,10 @@ func (c *compilation) requireTablesForFinalRows() {
 	}
 }
 
-// continuesWithoutFinalRows reports whether a release that knows no final rows can read the table
-// of o. That holds for the pairs of a regular join, and for the results of last_row. Their
-// description then omits the flag Final, which such a release would refuse; see stages.go.
+// continuesWithoutFinalRows reports whether an older Weir release, from before final rows existed,
+// can continue from the stored table of o. That holds for the pairs of a regular join, and for the
+// results of last_row. Their description in the checkpoint then omits the flag Final, which would
+// make that release refuse the checkpoint after a rollback; see stages.go.
 func continuesWithoutFinalRows(o *dag.OperatorNode) bool {
 	return o.Rows.State.Pairs || o.Compiled.Traits.LatestWins
 }
@@ -61,7 +62,8 @@ func (v *verbCompilation) describeResults() string {
 	return plain.describe()
 }
 
-// valueKeeper is a verb.State with fields that need the value of every final row.
+// valueKeeper is a verb.State that names its aggregate functions, such as COUNT(DISTINCT x), that
+// must remember the value of an input row even after that row has become final.
 type valueKeeper interface{ KeepsAllValues() (functions []string) }
 
 // forgetter is a verb.State that tells whether rows expire from its table.

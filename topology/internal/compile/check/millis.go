@@ -4,12 +4,12 @@ import "github.com/weirstream/weir/topology/internal/compile/written"
 
 // The first four releases cut a TIMESTAMP(6) to milliseconds. A job that began on one of them has
 // such values in its state and its keys, so it must go on cutting them. For a script with such
-// columns, the SQL front end provides a second form that does. This file compiles that form, and
-// topology.GraphFor selects it for those jobs.
+// columns, the SQL front end provides a second form of the pipeline, which cuts them. This file
+// compiles that form, and topology.GraphFor selects it for those jobs.
 
 // offerMillis sets Graph.InMillis to the graph that cuts timestamps, if the script has such a form
 // and it compiles. Either graph may have alternatives, such as one with reordered joins.
-// inAllOrders lists a graph with those, so that all get the same flags.
+// inAllOrders returns a graph together with its alternatives, which must all get the same flags.
 func (c *compilation) offerMillis() {
 	// DigitsMatter notes that the script has a second form, even if that form turns out to be
 	// unusable.

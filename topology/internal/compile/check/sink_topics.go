@@ -25,7 +25,7 @@ import (
 // sinkTopics checks topic, topic_from, topics and topic_pattern. It returns nil without topic_from.
 func (c *compilation) sinkTopics(path string, s written.SinkSpec) *topicroute.Route {
 	// Routing has the options topic_from, topics and topic_pattern. Reserved keeps the pattern from
-	// matching a topic that the job reads, or names as an output.
+	// matching a topic that the job reads, or a topic that the pipeline names as an output.
 	keys := verb.Arg{Items: s.Routing}
 	r := &topicroute.Route{
 		From: keys.Get("topic_from").Text, TopicPattern: keys.Get("topic_pattern").Text, Reserved: c.graph.Uses,
@@ -77,8 +77,9 @@ func (c *compilation) refuseRoutedReadBack() {
 	}
 }
 
-// topicExpression compiles topic_from for one input of a sink. Over a table, it must give an old
-// row the same topic again; see table_rules.go.
+// topicExpression compiles topic_from for one input of a sink. Over a table, it must give the same
+// topic whenever it is evaluated for a row, or the row's tombstone would go to another topic than
+// the row did; see table_rules.go.
 func (c *compilation) topicExpression(path string, r *topicroute.Route, in *dag.SinkInput) {
 	if r == nil {
 		return

@@ -13,8 +13,9 @@ import (
 // Change events come from a database through Debezium. PostgreSQL, for example, leaves a large
 // unchanged column out of an update. That is harmless unless the pipeline reads the column.
 
-// followChangeEvents tells each source of change events what the pipeline needs of them. Demand has
-// the needs of all readers downstream, and Rows is nil unless the source stores a table.
+// followChangeEvents tells each source of change events which columns and deletes the pipeline
+// needs. In a source node, Demand has the needs of all readers downstream, and Rows is nil unless
+// the source stores a table.
 func followChangeEvents(g *dag.Graph) {
 	for i := range g.Sources {
 		s := &g.Sources[i]
@@ -22,7 +23,8 @@ func followChangeEvents(g *dag.Graph) {
 			continue
 		}
 		// The decoder learns whether a table stores the rows, whether a delete must reach a table
-		// or a sink, and whether a delete needs its own time (see dag/versions.go).
+		// or a sink, and whether a delete takes its event time from its own timestamp (see
+		// dag/versions.go).
 		s.Decoding.KeepsRows, s.Decoding.NeedsDeletes = s.Rows != nil, s.Demand.TableDeletes || s.Demand.SinkDeletes
 		s.Decoding.DatesDeletes = s.Decoding.IsTable() && s.DatesDeletes()
 
@@ -37,8 +39,9 @@ func followChangeEvents(g *dag.Graph) {
 		}
 
 		used, hasTable := s.Demand.Columns.Union(beforeTable), s.Rows != nil
-		// An event may lack a column in two cases: nothing reads the column, or the table can
-		// supply its stored value in time.
+		// An event may lack a column in two cases: nothing reads the column, or the table can fill
+		// in its stored value. The latter does not help for the columns of beforeTable, which are
+		// needed before the event reaches the table.
 		s.Decoding.SetColumnUse(
 			func(column string) bool { return !used.Has(column) },
 			func(column string) bool { return hasTable && !beforeTable.Has(column) })
@@ -46,7 +49,8 @@ func followChangeEvents(g *dag.Graph) {
 }
 
 // lostDeletes warns about change events that are read as a stream, and made a table later. A delete
-// has no value, so key: email cannot give it a key, and its row would stay in that table.
+// has no value, so an operator that takes the key from a field, as with key: email, cannot give it
+// a key, and its row would stay in that table.
 func (l *linter) lostDeletes(g *dag.Graph, s *dag.SourceNode) {
 	// Go on only if the events describe a table, and the source does not store it.
 	if !s.Decoding.IsTable() || s.Rows != nil {

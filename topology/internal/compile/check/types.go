@@ -18,8 +18,8 @@ func sourceTypes(node *dag.SourceNode) (types scalar.Record) {
 		types = scalar.Record{Key: d.KeyType, Value: d.KnownType()}
 	}
 	for _, f := range node.Decoding.DeclaredTimes() {
-		// The type notes its field, as in orders.at. A blueprint can then tell which declarations
-		// the state of an operator depends on.
+		// The type carries the name of the field that declares it, such as orders.at, wherever it is
+		// copied. A blueprint can then tell which declarations the state of an operator depends on.
 		t := *f.Type
 		t.Declared = []string{node.FieldName(f.Name)}
 		types.Value = scalar.With(types.Value, &t, f.Name)
@@ -40,9 +40,9 @@ func resultTypes(o *dag.OperatorNode) scalar.Record {
 	// These joins give each result the key of its left record.
 	case two != nil && (two.ByLeftKey || two.Broadcast):
 		types.Key = o.Sides[verb.Left].Shape.Types.Key
-	// The results of an outer join may also have keys of the right side, which the exact type of
-	// the left key need not describe. Unless the key is a time, only the type in which it is stored
-	// stays.
+	// Any other join gives its results the join key. In an outer join, that may come from the right
+	// side, which the exact type of the left key need not describe. So only the type in which the key
+	// is stored stays, unless the key is a time.
 	case two != nil && !scalar.IsTime(types.Key):
 		types.Key = scalar.OfStorage(scalar.Storage(types.Key))
 	}

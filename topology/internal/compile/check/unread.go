@@ -15,8 +15,10 @@ import (
 // the aggregate stores it, but emits null.
 //
 // Both results go into the description of each step's input (physical.Step.Takes), which instances
-// compare and checkpoints store. So unlike the optimizer's rules, these passes cannot be turned
-// off, and must not become more precise.
+// compare and checkpoints store. If the passes found other fields for the same pipeline, that
+// description would no longer match the one in a checkpoint or on another instance. So unlike the
+// optimizer's rules, these passes cannot be turned off, and a later release must not make them find
+// more unread fields.
 
 // markUnreadColumns marks the columns of aggregates that nothing reads, so that they may stay null.
 // Only strings and untyped columns are marked, and none in a pipeline with dead letters.
@@ -31,15 +33,16 @@ func (c *compilation) markUnreadColumns() {
 			columns = columns.With(e.Names()...)
 		}
 		// The inputs of a union must keep equal columns, so none of them may be marked. An
-		// expression that reads the whole value needs all columns too.
+		// expression that reads the record's entire value, by the name dag.WholeValue, needs all
+		// columns too.
 		if len(o.From) > 1 || columns.Has(dag.WholeValue) {
 			return needed.All()
 		}
 		return columns.Union(carried(o, results))
 	})
 	for _, o := range c.graph.Operators {
-		// The verb must allow null columns with Prune, and must have no table that stores its
-		// results.
+		// Columns are marked only if the verb has declared, with Output.Prune, that it can leave
+		// them null, and if no table stores its results.
 		if out := o.Compiled.Output; out == nil || !out.Prune || o.Rows != nil {
 			continue
 		}

@@ -28,7 +28,9 @@ type LintOptions struct {
 	// Members lists, by source name, top-level members that sample JSON values have. They count
 	// as fields in addition to the declared ones.
 	Members map[string][]string
-	// Generated reports whether a tool has written an operator, and has warned of its order itself.
+	// Generated reports whether an operator was compiled from a SQL script. Lint then does not warn
+	// that its results depend on the order in which records arrive, because the SQL compiler has its
+	// own warning for that.
 	Generated func(operator string) bool
 }
 
@@ -48,7 +50,9 @@ func Lint(spec written.Spec, graph *dag.Graph, o LintOptions) []written.Fault {
 	for i := range graph.Operators {
 		node := &graph.Operators[i]
 		at := slices.IndexFunc(spec.Operators, func(o written.OperatorSpec) bool { return o.Name == node.Name })
-		if at < 0 { // a branch, or the last_row of a sink
+		// The compiler adds operators that spec lacks: one for each branch, and a last_row for the key
+		// of a sink (sink_key.go). They keep the fields of their input.
+		if at < 0 {
 			l.members[node.Name] = l.members[node.From[0]]
 		} else {
 			l.operator(&spec.Operators[at], node)
@@ -134,7 +138,8 @@ func (l *linter) timeFrom(s *dag.SourceNode) {
 		l.warn(path, "now() reads the wall clock, so a replay puts records into other windows; "+
 			"use a field, or leave time.from out to use the Kafka timestamp")
 	}
-	// The Kafka timestamp is the default, so a field is probably meant even if none is known.
+	// Without time.from, the time is the Kafka timestamp anyway. So a user who writes timestamp
+	// probably means a field of that name, even if no declaration or sample shows one.
 	if s.Shape.Format == format.JSON && onlyTimestamp(expression.Parse(source)) {
 		l.warn(path, "timestamp is the Kafka record's timestamp here, and hides a field of that name; "+
 			"write value.timestamp to read the field, or leave time.from out to use the Kafka timestamp")
@@ -279,6 +284,7 @@ func (l *linter) constant(path, source string, u expression.Usage) {
 //
 // A name such as timestamp or offset reads the Kafka record, even if the value has such a field.
 // That is harmless if the column is a copy of that variable, as after map: {offset: offset}.
+// The name value (dag.WholeValue) reads the whole value, so it always hides a column of that name.
 func hidesField(in *format.Shape, name string) bool {
 	// After key: offset, the name stands for the key, and no longer for the Kafka record's offset.
 	readsColumn := name == in.Key.Name && name != dag.WholeValue

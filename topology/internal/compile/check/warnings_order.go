@@ -13,13 +13,14 @@ import (
 
 // With key: shop and last(price), the records of one shop may come from several partitions. Kafka
 // orders records only within a partition, so two runs can end with different prices. A sum has no
-// such problem. This file warns of the first case.
+// such problem. This file warns of operators that depend on the order, as last does.
 
-// arrivalOrder warns about an operator whose results follow the order of a stream that has none:
-// after a key change, the records of a key may come from several partitions, and no event time
-// sorts them.
+// arrivalOrder warns about an operator whose results depend on the order of its input, if that
+// order is undefined. That is so after a key change, when the records of a key may come from several
+// partitions, and no event time sorts them.
 //
-// There is no warning if the user has chosen an order, or has not written the operator.
+// There is no warning if the operator has the option "order". Nor is there one if the operator was
+// generated from a SQL script, because the SQL compiler gives its own warning.
 func (l *linter) arrivalOrder(o *dag.OperatorNode) {
 	switch {
 	// The problem needs a stream without event time, a key change, and a verb that depends on
@@ -57,8 +58,8 @@ func picksOnlyItsKey(o *dag.OperatorNode) bool {
 }
 
 // keyParts returns the paths of the columns that a key contains unchanged. For [shop, lower(city)],
-// that is only shop. In the tree n, a "pair" is one member of an object, and an Opaque node only
-// wraps the tree in Syntax.
+// that is only shop. In the tree n, a "pair" is one member of an object, and an Opaque node
+// stands for an expression that the library expr runs, whose tree is in the field Syntax.
 func keyParts(n scalar.Node) (paths []string) {
 	switch n := n.(type) {
 	case scalar.Column:

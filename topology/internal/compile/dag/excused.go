@@ -17,9 +17,13 @@ import (
 // join would never get the deletion. The map therefore computes a failing old row again with all
 // errors excused, and deletes that result.
 //
-// The join may never have had that row. It ignores such an extra deletion, but a count would go
-// wrong. This file finds the maps that send these deletions, and the readers that may get them.
+// The map cannot know whether the join has stored that row, so the deletion may be an extra one. A
+// join ignores the deletion of a row that it does not have, but a count would subtract the row.
+// This file finds the maps that send these deletions, and the readers that may get them.
 // lower/excused.go adds the steps.
+//
+// In the code, a map is an operator with the Op Project. It ForwardsChanges if it turns the changes
+// of a table into changes without storing them.
 
 // DeletesExcusedRows reports whether o sends the extra deletions. Its present guards do not matter,
 // because an edit may have removed them.
@@ -28,7 +32,8 @@ func (o *OperatorNode) DeletesExcusedRows() bool {
 }
 
 // SplitsExcusedRows reports whether o is a map that computes a join key which can fail, and also
-// has readers other than joins. Only the joins may then get the extra deletions.
+// has readers other than joins. Its output must then be split, so that the extra deletions reach
+// the joins and no other reader.
 func (o *OperatorNode) SplitsExcusedRows() bool {
 	if o.Op != Project || !o.ForwardsChanges() || o.Demand.onlyJoins {
 		return false
@@ -44,7 +49,8 @@ func (o *OperatorNode) TakesExcusedRows() bool { return o.Op == Join || o.projec
 
 // addJoinReader notes whether only joins read the stream so far, and which columns their keys need.
 func (d *Demand) addJoinReader(o *OperatorNode, side int) {
-	// d.read is false for the first reader.
+	// onlyJoins starts as false, so it is ignored for the first reader, for which d.read is not set
+	// yet.
 	d.onlyJoins = (d.onlyJoins || !d.read) && o.TakesExcusedRows()
 
 	if o.Op == Join && o.KeyOf(side) != nil {
@@ -62,8 +68,9 @@ func (o *OperatorNode) projectsForJoins() bool {
 	return o.Op == Project && o.ForwardsChanges() && o.Demand.onlyJoins
 }
 
-// program returns the version of e that the step runs: that of its key form, and with all errors
-// excused if Excused is set.
+// program returns the version of e that the step runs. If stored keys were made from e by the rules
+// of an earlier release, KeyRules selects the version with those rules, so that the keys stay the
+// same. If s.Excused is set, all errors of the program are excused.
 func (s StepSetup) program(e verb.Expression) *expression.Program {
 	p := s.KeyRules.Program(ProgramOf(e))
 	if s.Excused && p != nil {

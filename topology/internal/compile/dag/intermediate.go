@@ -12,8 +12,8 @@ import (
 // the job and come back. The graph has no edge for that. This file adds those edges, so that
 // package check can refuse a job that would feed itself or wait for itself.
 
-// IntermediateTopics lists the topics that g both writes and reads. Each comes after the ones for
-// which its records may wait.
+// IntermediateTopics lists the topics that g both writes and reads. If the writers of topic B may
+// have to wait for the records of topic A, then A is listed before B.
 func (g *Graph) IntermediateTopics() (topics []string) {
 	awaited := map[string]int{}
 	for _, s := range g.Sources {
@@ -23,7 +23,8 @@ func (g *Graph) IntermediateTopics() (topics []string) {
 		}
 	}
 
-	// Without a cycle, a later topic awaits all that an earlier one does, and also its reader.
+	// Sorting by the size of AwaitedBy gives that order, unless there is a cycle. If B waits for A, it
+	// waits for all the streams that A waits for, and also for the source that reads A.
 	slices.SortStableFunc(topics, func(a, b string) int { return cmp.Compare(awaited[a], awaited[b]) })
 	return topics
 }
@@ -73,7 +74,7 @@ func (g *Graph) Feeding(streams []string) map[string]bool { return reachable(g.r
 
 // AwaitedBy returns the set of streams for which the writers of a topic may wait. Besides all
 // streams upstream, that includes sources that feed a common operator with state, such as a join:
-// each pauses when it is ahead of the other's watermark. g must be complete.
+// each pauses when it is ahead of the other's watermark. Graph.Complete must have been called.
 //
 // Suppose that a job writes clean from raw, and also joins raw with clean. The source raw may then
 // pause for the watermark of clean, which cannot advance without raw. The result for the topic
@@ -94,7 +95,8 @@ func (g *Graph) AwaitedBy(topic string) map[string]bool {
 				meeting = append(meeting, s.Name)
 			}
 		}
-		for n, name := range meeting { // a ring connects each with all
+		// Each of these sources may wait for all others. A ring of edges makes them all reachable.
+		for n, name := range meeting {
 			edges[name] = AppendNew(edges[name], meeting[(n+1)%len(meeting)])
 		}
 	}

@@ -22,11 +22,13 @@ type Marks struct {
 	// LendsStamps is true if no reader keeps a stamp beyond its batch, so the step may reuse that
 	// memory.
 	LendsStamps bool
-	// Keep lists the only columns that a key change passes on, or that another step buffers. It is nil
-	// for all. Otherwise, In is the shape of the step's input.
+	// Keep lists the only columns that a key change passes on, or that another step buffers. It is
+	// nil if the step keeps all columns. In is the shape of the step's input, and is set together
+	// with Keep.
 	Keep []string
 	In   *format.Shape
-	// IfAligned limits Keep to runs with aligned checkpoints, which store no in-flight records.
+	// IfAligned limits Keep to runs with aligned checkpoints. An unaligned checkpoint would store
+	// the pruned records in flight, and an edit that reads a dropped column could not use them.
 	IfAligned bool
 	// Stored lists, for each input, the only columns that the stored records are sure to have. The
 	// list and its elements are nil for all columns.
@@ -71,8 +73,9 @@ func (o *OperatorNode) StepsToVerb() (names []string) {
 // all. f is the frame in which the step evaluates its expressions.
 func (ctx *OperatorContext) pruner(f *expression.Frame) prune.Func {
 	marks := &ctx.setup.Marks
-	// Pruning for an exchange (IfAligned) saves network traffic if records go to other instances.
-	// Otherwise it pays only if the receiver parses the value again, for the columns in Keep.
+	// A mark with IfAligned prunes records before they are sent to another subtask. That is worth
+	// its cost in two cases: records may go to other instances (Remote), where it saves network
+	// traffic, or the receiver reads some column (Keep is not empty), and so has less to parse.
 	pays := ctx.Remote || len(marks.Keep) > 0
 	if marks.Keep == nil || marks.IfAligned && !(ctx.Aligned && pays) {
 		return nil

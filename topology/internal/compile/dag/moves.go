@@ -7,12 +7,12 @@ import "slices"
 // then the row again. To avoid the tombstone, the top marks such a deletion as a move, and the sink
 // holds it until the row returns. This file finds those tops and sinks.
 //
-// ../doc.go defines "top".
+// ../doc.go defines "top" and last_row, the verb that gives a table a new key.
 
 // findMoves marks each sink that must hold the deletion of a moving row, and the tops before it. It
-// skips a table that sorts its changes, because that table merges the two changes of a move itself.
-// It also skips a sink whose topic has other writers, because a delayed tombstone could delete the
-// row of another input.
+// skips a table that sorts its changes by time, because that table merges the deletion and the
+// insertion of a move itself. It also skips a sink whose topic has other writers, because a delayed
+// tombstone could delete the row of another input.
 //
 // A sink holds deletions only if the rows get another key after the top, as in orders -> top 3 by
 // shop -> last_row by order ID -> sink. Without last_row, the deletion and the insertion would have
@@ -53,7 +53,8 @@ func (g *Graph) findMoves() {
 	}
 }
 
-// markMoves makes the verb of o and its key change mark the deletions of moving rows.
+// markMoves makes two steps of o mark the deletions of moving rows: its verb, and the step before
+// the verb that changes the key (o.Key), if there is one.
 func (o *OperatorNode) markMoves() {
 	o.MarksMoves = true
 	if o.Key != nil {
@@ -62,8 +63,10 @@ func (o *OperatorNode) markMoves() {
 }
 
 // movesBetweenLists reports whether o is a top over a table in which an update can change a row's
-// key. In a top-3 by city, a shop that relocates leaves one list and enters another. The top must
-// emit single rows (Rows), and do more than give them a new key (OnlyRekeys).
+// key. In a top-3 by city, a shop that relocates leaves one list and enters another. That cannot
+// happen if the key is a constant, because there is only one list then. The result is also false
+// for a top that emits whole lists (Rows is false), and for one that only gives each row a new key
+// (OnlyRekeys).
 func (o *OperatorNode) movesBetweenLists() bool {
 	ranked := o.Compiled.Traits.Ranked
 	return ranked.Rows && !ranked.OnlyRekeys && o.In.Table && o.Key != nil && !o.Key.Program.Constant()

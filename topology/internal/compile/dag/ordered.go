@@ -5,8 +5,8 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Ordering tells where the records of a source or an operator are in the order of time. The rule
-// skip_sort uses it to find the sorts that would change nothing.
+// Ordering tells where the records of a source or an operator are in the order of time. The
+// optimizer rule skip_sort (package rewrite) uses it to find the sorts that would change nothing.
 //
 // Records are in order if each subtask has them by due time, key and origin, as a sort leaves them.
 // An operator runs as up to three steps that may sort. These are the values for a running total
@@ -51,13 +51,17 @@ func (g *Graph) inputInOrder(o *OperatorNode) bool {
 	switch {
 	case len(o.Inputs()) != 1 || o.Key != nil:
 		return false
-	case o.Branch: // it takes the results of the verb, and not those of the stage Rows
+	// A branch is a further, named output of a verb such as route. It takes the results of that
+	// verb directly, and not those of the stage Rows.
+	case o.Branch:
 		return g.Stream(o.From[0]).Ordering.Verb.Out
 	}
 	return g.Stream(o.From[0]).Ordering.Rows.Out
 }
 
-// stageOrdering describes a stage, which may be nil. A stage that does not sort promises no order.
+// stageOrdering describes a stage, which may be nil. A stage sorts if its input has event time,
+// unless onArrival says that it takes records without waiting for the watermark. A stage that does
+// not sort promises no order.
 func stageOrdering(stage *StageNode, inOrder, onArrival bool) StepOrdering {
 	if stage == nil {
 		return StepOrdering{In: inOrder, Out: inOrder}
@@ -70,18 +74,24 @@ func stageOrdering(stage *StageNode, inOrder, onArrival bool) StepOrdering {
 // due time of its input record. A filter does. A window does not: its result is due at its end.
 func verbOrdering(o *OperatorNode, inOrder bool) StepOrdering {
 	c := &o.Compiled
-	// Unknown code, a verb on arrival, and an UNNEST that gives rows new keys promise no order.
+	// These promise no order: a verb whose code the compiler cannot inspect (Extension), a verb
+	// that does not wait for the watermark (Arrival, Immediate), and an UNNEST of a table, which
+	// gives rows new keys.
 	if o.Op == Extension || c.Arrival || o.Pace.Immediate || o.ExpandsTable() {
 		return StepOrdering{In: inOrder}
 	}
 
-	// A running aggregate has at most one result for each record, unless it emits at barriers.
+	// A verb without state (not Keyed) keeps the order. So does a running aggregate after a stage
+	// Order, because it has at most one result for each record. If the aggregate emits its results
+	// at checkpoints instead, they have no event time, and the test of Out.Timed below excludes it.
 	keepsOrder := !o.Keyed || o.Order != nil && c.Traits.Results == verb.RunningRows
 	sorts := false
 	if sorter, ok := c.State.(ordering.Sorter); ok { // the verb has its own queue, as deduplicate has
 		sorts, keepsOrder = sorter.Sorting()
 	}
-	if c.MakesFinal { // timers add results between those of the records
+	// A verb that declares rows final does so from timers, which add results between those of the
+	// records.
+	if c.MakesFinal {
 		keepsOrder = false
 	}
 	// The results are in order if the verb keeps an order that its input had or that it has made.

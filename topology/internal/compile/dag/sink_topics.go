@@ -48,15 +48,17 @@ func (g *Graph) WritesRows(k *SinkNode) bool {
 }
 
 // IsReadAsRows reports whether views and repairs take the last record of each key as a row. Unlike
-// WritesRows, it is also true for a stream whose sink has the section view. That section must not
-// change what a running job writes, because other consumers may need each record.
+// WritesRows, it can also be true because the sink has a "view:" section in the pipeline file
+// (k.Served). WritesRows ignores that section, because adding it must not change what a running job
+// writes: other consumers may need every record of a stream.
 func (g *Graph) IsReadAsRows(k *SinkNode) bool {
 	return g.WritesRows(k) || writesRows(k, k.Served.Given())
 }
 
 // writesRows reports whether the records of k are rows by key. declared is true if the pipeline
-// says so, as with a primary key in SQL. They never are if the destination only appends, or if keys
-// are omitted or spread over partitions.
+// says so, as with a primary key in SQL. The records are never rows if the destination only
+// appends, if they have no key, or if one key may go to several partitions. Otherwise they are rows
+// if that is declared, if all inputs of k are tables, or for the two reasons given below.
 func writesRows(k *SinkNode, declared bool) bool {
 	var target destination.Target
 	if _, compiled := DestinationOf(k); compiled != nil {

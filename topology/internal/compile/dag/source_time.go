@@ -10,11 +10,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// This file has the section time of a source, such as time: {from: placed_at, disorder: 5s}. It
-// declares the keys, holds their compiled form, and builds the step that gives each record its
-// event time. check/source_time.go validates the section.
+// This file handles the "time" section of a source in a pipeline file, such as time: {from:
+// placed_at, disorder: 5s}. It declares the keys, holds their compiled form, and builds the step
+// that gives each record its event time. check/source_time.go validates the section.
 
-// TimeProperty describes the key time of a source. SourceSpec.Time holds its value.
+// TimeProperty describes the "time" section of a source. SourceSpec.Time holds its value.
 func TimeProperty() verb.Property {
 	return verb.Property{
 		Name: "time", Form: verb.Section,
@@ -108,8 +108,10 @@ type Timing struct {
 // Timing.
 func (t *Timing) IsEventTime() bool { return t != nil && !t.Estimated }
 
-// ClockTolerance is how far an event time may lie in the future before its clock counts as fast. A time
-// within Disorder makes no punctual record late, and clocks commonly differ by up to a second.
+// ClockTolerance is how far an event time may lie in the future before Weir assumes that the
+// producer's clock runs fast. It is at least Disorder: a time that is ahead by less does not push
+// the watermark past the present, so records with correct times do not become late. It is also at
+// least a second, because clocks commonly differ by that much.
 func (t *Timing) ClockTolerance() time.Duration { return max(t.Disorder, time.Second) }
 
 // The defaults of time.ahead and time.idle.
@@ -152,7 +154,9 @@ func (g *Graph) ReadsAsOf(source string) bool {
 	})
 }
 
-// DescribeTime returns the description of the step that assigns event times. Instances compare it.
+// DescribeTime returns the description of the step that assigns event times. The instances of a
+// cluster compare this text to check that they run the same plan, so its wording must not change
+// between releases.
 func (s *SourceNode) DescribeTime() string {
 	from, t := "the Kafka timestamp", s.Time
 	if p := s.Extraction.Program; p != nil {
@@ -187,8 +191,9 @@ func (s *SourceNode) DescribeTime() string {
 // BuildTime builds the step that assigns event times.
 func (s *SourceNode) BuildTime(ctx OperatorContext) (Operator, error) {
 	f := NewFrame(s.Extraction.Scope, ctx)
-	// The record keeps its Kafka timestamp beside the event time if a TTL, a lookup or an expression
-	// downstream needs it.
+	// The record keeps its Kafka timestamp beside the event time if it is needed downstream: by a
+	// TTL (Sorted, Expiry), by a lookup or an expression (kafkaTime), or because the source has
+	// time.timestamp: keep (KeepsTimestamps).
 	return ctx.each(&eventtime.Assigner{
 		From: s.Extraction.Program, Frame: f, Unit: s.Extraction.Unit, Ahead: s.Time.Ahead, Now: ctx.Now, Stamp: ctx.Stamp,
 		Tolerance: s.Time.ClockTolerance(), Early: ctx.Early, Notices: ctx.Notices, DatesDeletes: s.DatesDeletes(),

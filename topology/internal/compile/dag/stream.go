@@ -1,8 +1,9 @@
 package dag
 
 // Stream is what is known about the results of a source or an operator, besides their format.Shape.
-// Each fact is derived once from the neighboring streams. Never follow the paths of a graph
-// instead: each split and merge doubles their number.
+// Each fact is derived once from the facts of the neighboring streams. Do not compute such a fact
+// by walking every path through the graph: each split followed by a merge doubles the number of
+// paths, so that would take exponential time.
 type Stream struct {
 	Lineage  Lineage
 	Demand   Demand

@@ -69,8 +69,10 @@ func (g *Graph) placeValidation() {
 }
 
 // verbLeadsToScan reports whether the verb of o scans the value, or passes it on to a single
-// consumer that does so under the same on_error policy. A verb with state cannot leave validation to
-// a consumer, because an invalid record would have changed the state by then.
+// consumer that does so under the same on_error policy. To leave validation to a consumer, the verb
+// must pass the value on unchanged, read it only through its expressions, and have no branches,
+// which are further outputs. It must also have no state, nor a stage with state, because an invalid
+// record would have changed the state by then.
 func (o *OperatorNode) verbLeadsToScan() bool {
 	defers := o.Compiled.PassesValues && o.Compiled.OnlyExpressions && !o.ByKey() && o.Rows == nil &&
 		o.Compiled.Branches == nil
@@ -78,8 +80,8 @@ func (o *OperatorNode) verbLeadsToScan() bool {
 }
 
 // scansForInput reports whether the operator before o can leave validation to o. o must parse the
-// value or lead to a step that does. It must have one input, and no on_error of its own, under
-// which an invalid value would get another policy.
+// value or lead to a step that does. It must not be a branch. It must have one input, and no
+// on_error of its own, under which an invalid value would get another policy.
 func (o *OperatorNode) scansForInput() bool {
 	if o.Branch || o.OnError != nil || len(o.Inputs()) > 1 {
 		return false
@@ -98,32 +100,38 @@ type StepSetup struct {
 	Tables []bool
 	// Marks are the optimizer's notes for the step.
 	Marks Marks
-	// Pairing tells a join how to find its matches; see shortcut/pairs.go. WholeLists is the
-	// setting of that name in written.Settings.
+	// Pairing tells a join how to find its matches; see shortcut/pairs.go. WholeLists lets an
+	// aggregate function that collects a list keep any number of values, up to a size in bytes.
 	Pairing    *pairing.Plan
 	WholeLists bool
 	// General turns off the fast paths of the step's expressions, as optimizer.rules: false does.
 	General bool
-	// Excused makes the verb run its expressions as expression.Program.Excused returns them.
+	// Excused makes an expression of the verb give null where it would fail, or false if it is a
+	// condition; see excused.go.
 	Excused bool
 	// Pace tells how the step sorts a backlog; see lower/planner_ttl.go. Immediate makes it take
-	// its records on arrival, and Stamps makes it stamp its results. shortcut/net.go explains
-	// NetColumns.
+	// its records on arrival, and Stamps makes it stamp its results. NetColumns, if not nil, lets
+	// the verb merge the changes of a row, because they go only to a sink with net changes that
+	// writes these columns; see shortcut/net.go.
 	Pace       pace.Step
 	Immediate  bool
 	Stamps     bool
 	NetColumns []string
-	// PrunedOutput marks the result columns that may stay null. It may be nil.
+	// PrunedOutput marks the result columns that nothing reads, and that may therefore stay null.
+	// It may be nil.
 	PrunedOutput *row.Schema
-	// moves.go and replacements.go explain MarksMoves and AwaitsReplacements.
+	// MarksMoves makes the step mark each deletion after which the row returns (moves.go).
+	// AwaitsReplacements makes it hold the result of a key while an outer join replaces its row
+	// (replacements.go).
 	MarksMoves         bool
 	AwaitsReplacements bool
 	// IsDimension is true if the results of an aggregate reach the right side of a join. The
 	// aggregate then emits the first result of each key at once, even if it holds later ones until
-	// the barrier.
+	// the barrier. Otherwise the join would lack that row meanwhile.
 	IsDimension bool
 	// EachChange is true if each record that reaches a lookup stands for exactly one input record,
-	// and has its Kafka timestamp.
+	// and has its Kafka timestamp. The lookup can then tell by the timestamps whether a row changed
+	// before or after the record.
 	EachChange bool
 	// A star is a group of foreign-key joins that store their common left table only once; see
 	// package runtime/star. Star is set for the stage Rows that assembles their results. Answer is

@@ -13,8 +13,9 @@ import (
 // such as the size of a window. After an edit, package migrate compares both with the new ones. The
 // constants here are part of that stored format.
 
-// LayoutVerb is the verb whose state blueprints store as OperatorBlueprint.State, which every
-// version of Weir reads.
+// LayoutVerb is the one verb whose state has a field of its own in a blueprint,
+// OperatorBlueprint.State, which every version of Weir reads. The state of other verbs is described
+// by OperatorBlueprint.StateKind and StateSpec.
 const LayoutVerb = "aggregate"
 
 // KindSeparator stands between a verb and its Compiled.StateKind in OperatorBlueprint.StateKind.
@@ -48,10 +49,14 @@ func DecodeState(v *verb.Verb, kind string, spec []byte) (verb.State, error) {
 	return state, d.Decode(state)
 }
 
-// TableArg is the entry of OperatorBlueprint.StateArgs that tells what was done to the rows of the
-// tables that the operator reads. An old row could not be taken back after a change of that.
+// TableArg is the entry of OperatorBlueprint.StateArgs that lists the steps, such as filters and
+// maps, between a stored table and the operator that reads it. When a row changes, its old version
+// passes through those steps again, so that the operator can retract it. If an edit changed the
+// steps, the operator would retract something other than it had received.
 const TableArg = "the table"
 
 // Abridger is a verb.State with options that affect no stored value, in its operator or downstream.
-// Undescribed reports true for those, and the description of the operator leaves them out.
+// Undescribed reports true for those. The compiler tests each state for this interface, and leaves
+// those options out of the operator's stored description, so that changing one is not taken for a
+// change of the state.
 type Abridger interface{ Undescribed(option string) bool }

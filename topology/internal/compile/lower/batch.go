@@ -9,14 +9,16 @@ import (
 )
 
 // If all sinks behind a table write only the last row of each key in a checkpoint, its earlier rows
-// are wasted work. netting/batches.go finds such tables, and this file merges their changes as
-// early as it can:
+// are wasted work. netting/batches.go finds such tables. This file lets their steps merge changes,
+// that is, hold them until the checkpoint barrier and emit only one for each key. Where that
+// happens depends on what makes the table:
 //
 //	a source, or the last rows of a stream  behind the stage Rows, whose stored rows stay current
 //	an aggregate                            in the verb, which computes each result once
 //
-// Nothing is held across a checkpoint, so a job gains or loses this at any restart. Some obstacles
-// are known only when an attempt starts; see physical.Merges.
+// Nothing is held across a checkpoint, so merging can be turned on or off at any restart without a
+// change of state. Some reasons not to merge are known only when an attempt starts; see
+// physical.Merges.
 
 // mergeVerb allows the aggregate o to merge its results, which means that it emits only the last
 // one of each key before a checkpoint barrier. The step of its verb must be the last one in the
@@ -51,8 +53,10 @@ func (p *planner) keepCausesApart() {
 	physical.ForbidMergingBefore(p.plan, mixed)
 }
 
-// prepareSequence tells the stage Sequence that has just been added whether its rows may have been
-// held until the barrier.
+// prepareSequence tells the stage Sequence that has just been added whether an earlier step may
+// have held its rows until the barrier. That stage keeps the times of each key's rows from
+// decreasing. The watermark can pass a held row, so the stage must then remember keys for longer;
+// see stage.NewSequence.
 func (p *planner) prepareSequence() {
 	plan, i := p.plan, len(p.plan.Steps)-1
 	build := plan.Steps[i].New
@@ -85,17 +89,17 @@ func (p *planner) mergeRows(owner string) {
 }
 
 // keepsOneRecord reports whether o makes a table of one record for each key of a stream, such as
-// the last. That is a top that emits its rows as they are (Rows), and has only one for a key, so
-// that the key needs no number (Numbered).
+// the last. That is a top-1 which emits its input rows as they are (Ranked.Rows). Ranked.Numbered
+// is false for it, because only several rows of one key need a number to tell them apart.
 func keepsOneRecord(o *dag.OperatorNode) bool {
 	ranked := &o.Compiled.Traits.Ranked
 	return o.Op == dag.TopN && !o.In.Table && ranked.Rows && !ranked.Numbered
 }
 
-// batch adds the step NAME.batch behind the aggregate o, if it has one. The step only passes on the
-// rows that the verb has merged. Earlier releases merged in that step, so it is part of their plans.
-// revision.Earlier computes the digests of those plans from today's steps, and would not recognize
-// an unchanged pipeline without it.
+// batch adds the step NAME.batch behind the aggregate o, if netting has chosen o for it. The step
+// only passes on the rows that the verb has merged. Earlier releases merged in that step, so it is
+// part of their plans. revision.Earlier computes the digests of those plans from today's steps, and
+// would not recognize an unchanged pipeline without it.
 func (p *planner) batch(o *dag.OperatorNode, s *stream) *stream {
 	if !p.batched[o.Name] {
 		return s

@@ -11,9 +11,11 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
-// A map before a join may send extra deletions, for rows whose errors were excused before an edit;
-// dag/excused.go explains why. Only a join can ignore the deletion of a row that it never had. If
-// the map has other readers too, its results are split:
+// An error in a join key is excused if another condition excludes the row anyway: the key becomes
+// null, and the row does not fail. After an edit of that condition, the join may still store such a
+// row. So the map that computes the key sends an extra deletion for each old row that now fails;
+// see dag/excused.go. Only a join can ignore the deletion of a row that it never had. If the map
+// has other readers too, its results are split:
 //
 //	m -+-> m.for.joins   all changes
 //	   +-> m.for.others  without the extra deletions
@@ -25,13 +27,14 @@ import (
 // overExcusedTable adapts a verb to the changes of a table, and adds the extra deletions. It builds
 // the verb a second time, with all errors excused, for the old rows on which the first one fails.
 //
-// marked tags the extra deletions, so that splitExcused can tell them apart. keepsFormer lets the
-// former result of a row that now fails stay until the checkpoint.
+// marked tags the extra deletions, so that splitExcused can tell them apart. With keepsFormer, the
+// previous result of a row whose new version fails is deleted only at the next checkpoint, so that
+// a row that fails just for a moment causes no tombstone; see netting.KeepFormerRows.
 func overExcusedTable(build dag.Builder, marked, keepsFormer bool) dag.Builder {
 	buildExcused := dag.Configure(build, func(s *dag.StepSetup) { s.Excused, s.General = true, true })
 
 	return func(ctx dag.OperatorContext) (dag.Operator, error) {
-		// The second verb reports no errors. General has turned off its fast paths.
+		// The second verb reports no errors, and runs without fast paths (StepSetup.General).
 		silent := ctx
 		silent.Reject = func(*record.Record, error) error { return nil }
 		excused, err := buildExcused(silent)
@@ -65,9 +68,10 @@ func (p *planner) splitExcused(o *dag.OperatorNode, all *stream) *stream {
 	return take(o.Name+".for.others", "other readers", change.SelectExcused{})
 }
 
-// input returns the stream called from, as the operator that is being planned gets it. That is the
-// sorted copy if the operator needs it, and has the extra deletions if the operator can ignore
-// them.
+// input returns the stream called from, as the operator that is being planned gets it. The steps
+// of a table run twice if one reader wants its changes at once and another wants them sorted by time
+// (dag/sorted_copy.go), and the latter reader gets the sorted copy. The stream includes the extra
+// deletions if the operator can ignore them.
 func (p *planner) input(from string) *stream {
 	suffix := ""
 	if slices.Contains(p.sortedInputs, from) && p.graph.Stream(from).Pace.Copied {

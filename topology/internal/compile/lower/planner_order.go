@@ -36,8 +36,9 @@ func (p *planner) operatorAndCopy(o *dag.OperatorNode) {
 }
 
 // withCopy plans a source or an operator, and its sorted copy if it has one. A record that fails in
-// both should be reported once, so the copy drops it silently (leftToCopy). From the first step at
-// which the two may fail on different records, the copy reports its own.
+// both should be reported once, so the copy drops it silently, and only the original reports it. The
+// flag leftToCopy marks the steps of the copy that do so. From the first step at which the two may
+// fail on different records, the copy reports its own.
 func (p *planner) withCopy(owner string, addOriginal, addCopy func()) {
 	addOriginal()
 	if !p.graph.Stream(owner).Pace.Copied {
@@ -57,7 +58,8 @@ func (p *planner) withCopy(owner string, addOriginal, addCopy func()) {
 
 // sortedCopy calls add, which plans an owner a second time, and renames all that it has added. add
 // overwrites the owner's entries in p.streams, so those move to the copy's name, and the originals
-// are put back. forJoins names a second entry; see excused.go.
+// are put back. An owner can have a second entry, forJoins(owner), with the results that only joins
+// get; see excused.go.
 func (p *planner) sortedCopy(owner string, add func()) {
 	steps, chains, edges := len(p.plan.Steps), len(p.plan.Chains), len(p.plan.Edges)
 	originals := map[string]*stream{owner: p.streams[owner], forJoins(owner): p.streams[forJoins(owner)]}
@@ -102,8 +104,8 @@ func (p *planner) applyPace() {
 // the results as a table, and the stage Merge, which unites the results of a foreign-key join.
 //
 // A verb has the choice only if it accepts any order. If a separate stage Order sorts its input,
-// the verb needs no setting. An operator that ignores watermarks is marked as passive, so that its
-// sources do not wait for each other.
+// the verb needs no setting. An operator that ignores watermarks is marked as passive. Sources
+// whose records meet only in passive steps need not wait for each other's watermarks.
 func paceOperatorStep(st *physical.Step, o *dag.OperatorNode) {
 	physical.SetPassive(st, o.IgnoresWatermarks())
 
@@ -119,7 +121,8 @@ func paceOperatorStep(st *physical.Step, o *dag.OperatorNode) {
 
 // takeOnArrival makes a step process records without waiting, if it is immediate or has no event
 // time. An immediate step also says so in the descriptions of its work (Does) and its input
-// (Takes). Its in-flight changes are in arrival order, and must not reach a step that sorts.
+// (Takes). Checkpoints store in-flight records under Takes. Those of an immediate step are in arrival
+// order, and the mark keeps a restore from giving them to a step that sorts.
 func takeOnArrival(st *physical.Step, timed, immediate bool) {
 	if immediate {
 		st.Does += dag.OnArrivalSuffix

@@ -28,8 +28,8 @@ func (p *planner) twoInputs(o *dag.OperatorNode) {
 }
 
 // meet adds the step of each side of the join o, the exchange and the verb, and returns the results
-// of the verb. The parameter left is usually nil. Otherwise it is a stream that has passed the step
-// of the left side already, and meet adds no such step.
+// of the verb. The parameter left is usually nil. star.go passes a stream that has gone through a
+// step for the left side already, and meet then adds no such step.
 func (p *planner) meet(o *dag.OperatorNode, left *stream) *stream {
 	var inputs []*stream
 	st := p.verbStep(o, dag.ValidateNone)
@@ -41,8 +41,8 @@ func (p *planner) meet(o *dag.OperatorNode, left *stream) *stream {
 	if st.Lookup != 0 && p.graph.PassesEachChange(o.Inputs()) {
 		st.New = dag.Configure(st.New, func(setup *dag.StepSetup) { setup.EachChange = true })
 	}
-	// A file has no records, and so needs no step. Takes describes the input of the verb, so that a
-	// restore can tell whether in-flight records fit.
+	// A file source is loaded as a table and sends no records, so it needs no step. Takes describes
+	// the input of the verb, so that a restore can tell whether in-flight records fit.
 	for side := range o.Sides {
 		for _, from := range o.Sides[side].From {
 			switch {
@@ -60,7 +60,9 @@ func (p *planner) meet(o *dag.OperatorNode, left *stream) *stream {
 		}
 	}
 	all := *p.gather(o.Name, inputs, mainRoute, false)
-	all.shape = format.Shape{Timed: o.In.Timed} // the verb makes the records that it rejects readable
+	// The verb itself converts the records that it rejects to a readable form. The shape therefore
+	// has no format, so that deadletter.go adds no step for that.
+	all.shape = format.Shape{Timed: o.In.Timed}
 	out := p.append(&all, st)
 	p.rejects[len(p.rejects)-1].describeVerb(o)
 	out.shape, out.made = o.Out, true
@@ -73,7 +75,7 @@ func (p *planner) meet(o *dag.OperatorNode, left *stream) *stream {
 
 // side adds the step through which the stream called from enters o. The step validates any JSON
 // that no earlier step has. It is Timed if it needs watermarks. For the table of an as-of join,
-// VersionsOf may name the source of its versions.
+// VersionsOf names the source that causes all changes of that table, if there is such a source.
 func (p *planner) side(o *dag.OperatorNode, side int, from string) *stream {
 	node := &o.Sides[side]
 	s := *p.read(o.Name+"."+dag.SideNames[side], from, o.ReadsVersions(side))

@@ -25,6 +25,7 @@ func (p *planner) tagInput(o *dag.OperatorNode, i int, s *stream) *stream {
 		return s
 	}
 	in := *s
+	// The step must know whether the input is a table, so take that from the input's own stream.
 	in.shape.Table = p.streams[o.From[i]].shape.Table
 	does, build := m.InputStep(i, in.shape.Table)
 	out := p.append(&in, physical.Step{
@@ -35,10 +36,10 @@ func (p *planner) tagInput(o *dag.OperatorNode, i int, s *stream) *stream {
 	return out
 }
 
-// read returns the stream called from for a reader of its versions, or else of its current rows.
-// The versions of a row are its values over time, as an as-of join needs them. The two differ only
-// with time.versions: event_time; see dag/versions.go. read then adds the step NAME.read.FROM,
-// which selects one kind.
+// read returns the input named by the parameter from. The result has the versions of its rows if
+// versions is true, and its current rows otherwise. The versions of a row are its values over time,
+// as an as-of join needs them. The two differ only with time.versions: event_time; see
+// dag/versions.go. read then adds the step NAME.read.FROM, which selects one kind.
 func (p *planner) read(name, from string, versions bool) *stream {
 	s := p.input(from)
 	if !p.graph.HasVersions(from) {
@@ -65,7 +66,7 @@ func rowErrors(ctx *dag.OperatorContext) change.Errors {
 	return change.Errors{Reject: ctx.Reject, Failing: ctx.Failing}
 }
 
-// overTable returns build for the changes of a table.
+// overTable wraps the verb that build creates in an adapter, so that it takes the changes of a table.
 func overTable(adapt tableAdapter, build dag.Builder) dag.Builder {
 	return func(ctx dag.OperatorContext) (dag.Operator, error) {
 		return adapt(rowErrors(&ctx), withReject(ctx, build))
@@ -97,8 +98,8 @@ func withReject(ctx dag.OperatorContext, build dag.Builder) func(step.Reject) (d
 }
 
 // entrance adds the step NAME.in for o, which only passes changes on, to the chain of its input
-// table. A backfill can deliver the stored rows only within that chain. An asynchronous verb begins
-// a chain of its own, so the backfill needs this step as its target.
+// table. A backfill can deliver the stored rows only within that chain. An asynchronous verb, such as
+// the call of a service, begins a chain of its own, so the backfill needs this step as its target.
 func (p *planner) entrance(o *dag.OperatorNode, table *stream) *stream {
 	return p.append(table, physical.Step{
 		Name: o.Name + ".in", Role: dag.RoleInput, Does: "take the changes",

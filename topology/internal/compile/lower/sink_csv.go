@@ -24,7 +24,9 @@ func (p *planner) encodeCSV(name string, k *dag.SinkNode, from format.Shape, s *
 		return step.NewEach(csvEncoder(toJSON, csvtext.NewEncoder(*k.CSV)), ctx.Reject), err
 	}
 	suffix := stepname.Encode
-	if k.Encoding.HasSchema() { // the step that encodes the keys has that name
+	// If the keys have a format with a schema, such as Avro, the step that encodes them follows and
+	// has the usual suffix. This step then needs another one.
+	if k.Encoding.HasSchema() {
 		suffix = ".csv"
 	}
 	does := "write " + from.Format.String() + " as " + k.CSV.String() + " (" + strings.Join(k.CSV.Columns, ", ") + ")"

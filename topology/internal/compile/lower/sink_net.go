@@ -10,18 +10,19 @@ import (
 
 // With net changes, a sink writes only the last record of each key in a checkpoint: the counts 1,
 // 2, 3 become 3. The step sink.NAME.net holds those records. For a table, the step has two possible
-// places. If the user asks for net changes, the step sees the old rows, and drops a row that ends
-// as it began. If package netting has chosen net changes by default, the step comes later, and sees
-// only new rows and tombstones. For a stream, planner_sinks.go or sink_sorted.go adds the step.
+// places. If the user asks for net changes, the step sees the old rows, and drops a row that is the
+// same as at the last checkpoint. If package netting has chosen net changes by default, the step
+// comes later, and sees only new rows and tombstones. For a stream, planner_sinks.go or
+// sink_sorted.go adds the step.
 //
 // A sink with AwaitsMoves also has a step that sees the old rows. A row that climbs from third to
 // second in a top is deleted and inserted again. If the sink's key is the ID of the row, the step
 // holds the deletion until the row returns, so that the topic gets no tombstone.
 
 // sinkChanges returns an input of a sink. It reads the current rows of a table, and not its
-// versions. It adds the step for moving rows, or for the net changes of a table that the user has
-// asked for, while the changes still have their old rows. That needs no exchange, because one
-// subtask has all changes of a row.
+// versions (see planner.read). It adds the step for moving rows, or for the net changes of a table
+// that the user has asked for, while the changes still have their old rows. That needs no exchange,
+// because one subtask has all changes of a row.
 func (p *planner) sinkChanges(k *dag.SinkNode, from string) *stream {
 	name := inputName(k, from)
 	s := p.read("sink."+name, from, false)
@@ -31,9 +32,10 @@ func (p *planner) sinkChanges(k *dag.SinkNode, from string) *stream {
 	return s
 }
 
-// netByDefault adds the step for default net changes to the rows and tombstones of a sink. Without the
-// old rows, it also writes a row that ends as it began. The topic thus ends as it would with every
-// update, even if it has rows that the state does not know.
+// netByDefault adds the step for default net changes to the rows and tombstones of a sink. The
+// step has no old rows, so it also writes a row that has changed and changed back. That is intended:
+// the topic may hold another row for the key than the state does. With the write, the last record of
+// each key is the same as without net changes.
 func (p *planner) netByDefault(k *dag.SinkNode, s *stream) *stream {
 	// sinkChanges has added a step sink.NAME.net for moving rows, so this one needs another name.
 	if k.AwaitsMoves {

@@ -16,8 +16,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// An operator that only sorts for a sink holds finished records, so that an edit need not convert
-// them; see check/sink_sorted.go. For such an operator s, the steps are:
+// An operator that only sorts for a sink holds its records already encoded for the topic. If it held
+// rows, an edit that adds a column would find waiting rows that lack it; see check/sink_sorted.go.
+// For such an operator s, the steps are:
 //
 //	s.encode  makes the record for the topic, and wraps all of it into the value
 //	s.order   holds it until the watermark has passed
@@ -30,8 +31,8 @@ import (
 func sortsEncoded(o *dag.OperatorNode) bool { return o.Order != nil && o.Order.State.Encoded != "" }
 
 // sortedSink plans a sink together with the operator that sorts for it. The records are encoded
-// before they wait. p.owner gets the steps that are added, so it is the operator for the three
-// steps above, and then the sink again.
+// before they wait. Each added step is recorded as belonging to p.owner, so that field is set to the
+// operator for the three steps above, and then back to the sink.
 func (p *planner) sortedSink(k *dag.SinkNode, o *dag.OperatorNode) {
 	sink := p.owner
 	p.owner, p.sortedInputs = o.Owner(), o.SortedInputs()

@@ -77,10 +77,11 @@ func (p *planner) sourcesOf(node *dag.SourceNode) (list []physical.Source) {
 	// The code that reads Kafka sees only the plan, so these facts are copied from the graph:
 	//
 	//	ReadAsOf      an as-of join reads the source
-	//	Awaited       a lookup waits for its end
+	//	Awaited       a lookup takes no records until this table is read to its end
+	//	MayBeLate     a record, or a result that it causes, can be late for an operator
 	//	Filled        the topic is complete before the job reads it
 	//	DatesDeletes  a tombstone is due at its own timestamp
-	//	Writers       the sources from which the job itself writes the topic
+	//	Writers       the sources whose records the job itself writes to this topic
 	source.ReadAsOf, source.Awaited = p.graph.ReadsAsOf(node.Name), node.Awaited
 	source.MayBeLate = node.Demand.Lateness
 	source.Filled = node.Fill != nil
@@ -103,7 +104,10 @@ func (p *planner) sourcesOf(node *dag.SourceNode) (list []physical.Source) {
 	for _, topic := range topics {
 		n := p.partitions[topic]
 		source.Name, source.Topic, source.Owner = subscription.Name(node.Name, topic), topic, p.layout.owners(n)
-		if !p.layout.follows(n) { // otherwise the first subtask would read every topic with one partition
+		// If the partition count fits the key groups, each partition stays with the subtask of its
+		// keys. Other topics are spread round-robin, or else the first subtask would get all topics
+		// that have only one partition.
+		if !p.layout.follows(n) {
 			for partition := range source.Owner {
 				source.Owner[partition] = int32((spread + partition) % p.layout.subtasks) //nolint:gosec // a number of subtasks
 			}

@@ -13,15 +13,16 @@ import (
 // broken JSON goes to on_error and not to the output.
 
 // setUp returns build with the settings that a step with expressions needs. v tells which JSON
-// values it validates, and in is the shape of its input. The key rules give its key form. With
-// WholeLists, as in SQL, an aggregate function can collect a list that only its size in bytes
-// limits.
+// values it validates, and in is the shape of its input. The plan's KeyRules tell it by which
+// version of the rules it turns keys into bytes. If WholeLists is set, as it is for SQL, a list
+// that an aggregate function collects can be limited by its bytes alone, not by its length.
 func (p *planner) setUp(build dag.Builder, v dag.Validation, in *format.Shape) dag.Builder {
 	rules := p.plan.KeyRules()
 	var objects, tables []bool
 	// Both lists have an element for each source. A source with declared fields must deliver JSON
 	// objects. In a table, the JSON value null is a tombstone. Neither applies once an operator has
-	// replaced the whole value (Made), although the record still names its source.
+	// replaced the whole value, although the record still names its source. in.Made then has an
+	// entry for dag.WholeValue, the name by which expressions read the whole value.
 	if in.Made[dag.WholeValue] == "" {
 		for _, s := range p.nodes {
 			objects = append(objects, len(s.Shape.Fields.Columns) > 0)
@@ -34,9 +35,10 @@ func (p *planner) setUp(build dag.Builder, v dag.Validation, in *format.Shape) d
 	})
 }
 
-// sinkStream returns the stream called from as a sink takes it, with its net changes and its key
-// change. A table becomes rows and tombstones. The values of a JSON source are validated by the key
-// change, or else by a step that the source's sinks share.
+// sinkStream returns the stream called from as the sink k takes it. A table becomes rows and
+// tombstones, and is reduced to net changes if the sink writes those. If key is not nil, a step gives
+// the records the sink's new key. That step also validates the values of a JSON source. Without it,
+// a step that the source's sinks share validates them.
 func (p *planner) sinkStream(k *dag.SinkNode, from string, key *dag.KeyChange) *stream {
 	name := inputName(k, from)
 	s, v := p.sinkChanges(k, from), dag.ValidateNone

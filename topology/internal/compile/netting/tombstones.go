@@ -15,6 +15,8 @@ import (
 //	HoldNone    no tombstone waits
 //	HoldFailed  only those wait whose row has failed in an expression
 //	HoldAll     all wait
+//
+// A row fails if an expression has an error for it. The table then deletes its previous version.
 
 // HoldOf returns which tombstones of a topic wait. The result does not apply if all sinks of the
 // topic write net changes, because all its records wait then.
@@ -29,9 +31,10 @@ func (s Sinks) HoldOf(g *dag.Graph, topic string) deletion.Hold {
 	// A sink that appends has no row that could return.
 	case len(writers) == 0, anyWriter(func(k *dag.SinkNode) bool { return !g.WritesRows(k) }):
 		return deletion.HoldNone
-	// Each writer must give the same records for the same input (repeatsEachRecord), which a held
-	// tombstone would spoil. A sink with gaps is an exception. Such a sink is the only writer of
-	// its topic, so it is enough to test the first.
+	// All writers of the topic promise the same records for the same input (repeatsEachRecord). A held
+	// tombstone would break that, because it is dropped or not depending on when a checkpoint comes.
+	// For a sink in WithGaps, hiding the gaps takes precedence. Such a sink is the only writer of its
+	// topic, so it is enough to test the first.
 	case !s.WithGaps[writers[0].Name] && !anyWriter(func(k *dag.SinkNode) bool { return !repeatsEachRecord(g, k) }):
 		return deletion.HoldNone
 	// The job runs with at_least_once, or a sink asks for every update.
@@ -58,7 +61,8 @@ func repeatsEachRecord(g *dag.Graph, k *dag.SinkNode) bool {
 		!slices.ContainsFunc(g.Sources, sortsOnDemand) && !slices.ContainsFunc(g.Operators, takesArrivals)
 }
 
-// hasObstacle reports whether k can get transient rows or gaps, and must write them; see Obstacle.
+// hasObstacle reports whether k can get transient rows or gaps, and something keeps it from
+// hiding them with net changes; see Obstacle.
 func (s Sinks) hasObstacle(k *dag.SinkNode) bool { return s.Obstacles[k.Name] != "" }
 
 // FeedsDatabase reports whether a sink copies a topic to a database.

@@ -11,12 +11,13 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// bestBeforeJoin finds a join of rows with their own maximum or minimum in a window. Only a row that
-// is the best so far, or ties with it, can match. The join and the aggregate stay, so late records,
-// nulls and the rows on the edge of a window have the results that they have without the rule.
+// bestBeforeJoin finds a join of rows with their own maximum or minimum in a window. Only a row
+// that is the best so far, or ties with it, can match. The join and the aggregate stay, so late
+// records, nulls and the rows on the edge of a window give the same results with and without the
+// rule.
 //
-// With the prices 5, 9 and 7 in one window, the join need not store the 7. summary.go finds the
-// aggregate.
+// With the prices 5, 9 and 7 in one window, the join need not store the 7. The type summary
+// (summary.go) describes the aggregate, and the paths to it and to the join.
 //
 // Example of best_before_join:
 //
@@ -42,7 +43,8 @@ import (
 //	      0ms, between -1ms and 9999ms)
 func bestBeforeJoin(g *graph, o *dag.OperatorNode) (offers []offer) {
 	j := g.asJoin(o)
-	// An outer join also emits the rows without a match, so it is left alone.
+	// An outer join also emits the rows without a match, so it is left alone. So is a join whose
+	// left input is a union of several streams (From).
 	if j == nil || len(o.From) > 1 || j.state.EmitsUnmatched(verb.Left) || j.state.EmitsUnmatched(verb.Right) {
 		return nil
 	}
@@ -76,15 +78,19 @@ func bestOf(g *graph, j *storingJoin, side int, s *summary) (offers []offer) {
 			continue
 		}
 
-		// Skips describes the skipped rows for checkpoints, and Test finds them at run time.
+		// Checkpoints store Skips, which describes the rows that the state lacks. At run time, the
+		// join applies shortcut.Test to each row to decide whether to skip it.
 		shortcut.Skips.Best = &skip.Best{Function: function, Field: c.row.Name, Group: namesOf(group), Windows: windows}
 		shortcut.Test = skip.Beaten{Value: programs[0], Least: function == "min", Group: programs[1:], Windows: windows}
-		// If the two inputs come from equal operators with state, those must run as one; see share.go.
+		// The join and the aggregate must get the same rows. If they read two equal operators with
+		// state, the shortcut applies only when those are merged into one; see share.go.
 		shortcut.Needs = [][2]string{g.origins(s.toRows.start, s.toAggregate.start)}
-		// Skipping must hide no error. It also relies on the better row, which must count in the
-		// aggregate and must not expire.
+		// Skipping must hide no error. Also, the 7 of the example may be skipped only if the 9 is
+		// sure to count in the aggregate and does not expire. Otherwise 7 could be the maximum
+		// after all.
 		shortcut.Off = j.needsAllRows(side) || j.state.HasTTL() || !s.countsEachRow(g) ||
 			slices.ContainsFunc(compared, func(c comparison) bool { return c.afterError })
+		// The text names the edit that the shortcut rules out, because it needs the skipped rows.
 		offers = append(offers, offer{shortcut, "letting other rows match"})
 	}
 	return offers
@@ -152,10 +158,12 @@ func readsKeyPart(e *expr.Expr, i int) bool {
 	return e != nil && e.Op == expr.Part && e.Name == "KEY" && len(e.Args) == 1 && e.Args[0].Name == strconv.Itoa(i+1)
 }
 
-// windowsOf returns the windows within which rows compete. They are those of the aggregate in an
-// interval join. In a regular join, the rows must be the results of windows themselves (FinalRows),
-// and the aggregate must be a running one (RunningRows). Only rows with the same event time then
-// compete.
+// windowsOf returns the windows within which one row can beat another. For an interval join, they
+// are the tumbling windows of the aggregate.
+//
+// A regular join qualifies in one case: its rows are the results of windows (FinalRows), such as
+// hourly totals, and the aggregate has no window of its own (RunningRows). Rows are then compared
+// only with rows of the same event time, that is, with other results of the same window.
 //
 // In the example, the interval is about as long as a window, so nearly each order can match only
 // the maximum of its own window. With an interval of two windows, an order that is beaten in its

@@ -10,14 +10,14 @@ import (
 )
 
 // filterFact applies to a query that joins one table, called the fact table, with others by their
-// primary keys. It tests the conditions on the fact table before the first join. Below, a small
-// shop is in no result, so the join neither stores it nor looks up its partner. The original
-// conditions still run too.
+// primary keys. It tests the conditions on the fact table before the first join. In the example
+// below, a shop with at most 100 seats is in no result, so the join neither stores it nor looks up
+// its partner. The original conditions still run too.
 //
 // An edit to seats > 50 would need the skipped shops. The source still has all rows, so a backfill
 // can compute the joins again. A new join takes the shortcut only if all its results go to
-// aggregates. Such an edit recomputes the aggregates even without the shortcut, so no sink can tell
-// that the joins were recomputed too.
+// aggregates. The edited condition changes the input of those aggregates, so they are recomputed
+// with or without the shortcut. Recomputing the joins as well then makes no difference to any sink.
 //
 // Example of filter_fact:
 //
@@ -59,6 +59,8 @@ func filterFact(g *graph, o *dag.OperatorNode) (offers []offer) {
 		}
 		s.Skips.Unless = c.Text
 		s.Test = skip.ChangesUnless{Condition: programs[0]}
+		// The side is a table, so the test must run even while the shortcut is Off. Otherwise the
+		// join could get an update of a row that it has never stored.
 		s.OfTable = true
 		s.Off = !g.isFreeToRecompute(o)
 		offers = append(offers, offer{Shortcut: s})
@@ -76,7 +78,8 @@ func AreFreeToRecompute(g *dag.Graph, joins []string) bool {
 // isFreeToRecompute reports whether a backfill can compute the join o again without an effect on
 // any output. The results must have no event time, and the last join of the FROM clause must feed
 // only aggregates. A backfill must be able to compute o and the state downstream, and no reader may
-// notice that a pair arrives late.
+// notice that the join forms a pair only after the edit, instead of when its rows arrived
+// (seesLatePairs).
 func (g *graph) isFreeToRecompute(o *dag.OperatorNode) bool {
 	return !o.Out.Timed && g.feedsOnlyAggregates(g.lastJoin(o)) &&
 		g.takesScan(o) && g.readersFollow(o) && !g.seesLatePairs(o)

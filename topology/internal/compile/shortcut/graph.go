@@ -17,8 +17,9 @@ type graph struct {
 	*dag.Graph
 	// readers has the readers of each stream. nil stands for a sink.
 	readers map[string][]*dag.OperatorNode
-	// used has the columns whose values can affect a result. watched also has those whose mere change
-	// can, as by renewing a TTL. Both are nil without optimizer.prune_state.
+	// used has the columns whose values can affect a result. watched has those too, and also the
+	// columns whose value is never read but whose change has an effect, such as renewing a TTL.
+	// Both are nil without optimizer.prune_state.
 	used, watched *usage
 	// compared caches whether two streams are computed in the same way; see share.go.
 	compared map[[2]string]bool
@@ -69,8 +70,9 @@ func (g *graph) meet(a, b *dag.OperatorNode) bool {
 // arguments returns the verb and the options of o.
 func arguments(o *dag.OperatorNode) verb.Arg { return verb.Arg{Items: o.Spec.Args} }
 
-// isPlain reports whether o only applies a stateless verb to one input: it sets no key, has no
-// option table, and neither is nor has a branch, which is a named output of a verb. o may be nil.
+// isPlain reports whether o only applies a stateless verb to one input: it sets no key, and does
+// not use the option `table`, which turns a stream into a table or back. It also has no branch (a
+// named output of a verb), and is not a branch itself, which has no Spec. o may be nil.
 func isPlain(o *dag.OperatorNode) bool {
 	return o != nil && o.Spec != nil && len(o.From) == 1 && o.Key == nil && !o.ByKey() && o.Spec.Table == "" &&
 		len(o.Compiled.Branches) == 0

@@ -28,7 +28,7 @@ import (
 type storingJoin struct {
 	*dag.OperatorNode
 	state *join.State
-	// copies has the results that are unchanged fields of a side.
+	// copies maps each result column that is an unchanged field of one side to that field.
 	copies map[string]dag.Field
 	// passesTables is true if the search for conditions also continues through a later join of two
 	// tables by primary or foreign key (JoinsByRowKey).
@@ -68,17 +68,18 @@ func (j *storingJoin) on() *expression.Program {
 	return nil
 }
 
-// takesRows reports whether a side is a stream of typed rows. The rows of a table are not skipped,
-// so that a backfill stays possible after any edit of the conditions.
+// takesRows reports whether a side is a stream of typed rows. The rules that call it skip no rows
+// of a table, so that a backfill stays possible after any edit of the conditions. filterFact has
+// its own conditions for skipping the rows of a table.
 func (j *storingJoin) takesRows(side int) bool {
 	s := &j.Sides[side]
 	return !s.Shape.Table && s.Shape.Format == format.Row
 }
 
 // needsAllRows reports whether skipping a row of a side could be noticed, even if the row is in no
-// output. There are three cases. The join key may fail for the row. A column of select that is more
-// than a copy may fail too. Or the join has a TTL and does not sort by time (Ordered), so that the
-// row advances the clock of the TTL.
+// output. There are three cases. The join key may fail for the row. A column in the join's option
+// select may fail too, unless it only copies a field. Or the join has a TTL and does not sort by
+// time (Ordered), so that the row advances the clock of the TTL.
 func (j *storingJoin) needsAllRows(side int) bool {
 	key := j.Sides[side].Key
 	return key != nil && key.Program.CanFail() || len(j.copies) < len(j.Outputs) || j.state.HasTTL() && !j.state.Ordered
@@ -125,8 +126,9 @@ func (l *conditionList) addParts(p *expression.Program, inOn bool, rename func(s
 
 // conditions returns the conditions of the option on, of the filters that follow j, and of the next
 // join. Their fields have names such as left.id. The search ends at a stream with several readers.
-// It passes one map, and only if a join reads that map directly. So it ends at the SELECT of a
-// view, which a later query may read too.
+// It passes one map, and only if a join reads that map directly. Such a map only connects two
+// joins. At any other map the search ends, because the map may be the SELECT of a view. A query
+// that is added later may read that view, and would need the skipped rows.
 func (g *graph) conditions(j *storingJoin) []condition {
 	var list conditionList
 	if on := j.on(); on != nil {
@@ -171,8 +173,9 @@ func (g *graph) conditionsOfReader(o *dag.OperatorNode, passesTables bool) []con
 // conditionsOn returns the conditions without which a row of one side affects no result.
 func (g *graph) conditionsOn(j *storingJoin, side int) (list []condition) {
 	for _, c := range g.conditions(j) {
-		// An outer join has two exceptions. In a LEFT JOIN, a left row that fails ON is still emitted,
-		// with nulls. A right row that fails WHERE still keeps its left partner from being emitted so.
+		// An outer join has two exceptions. In a LEFT JOIN, a left row that fails ON is still
+		// emitted, with nulls. A right row that fails WHERE still counts as a match; if it were
+		// skipped, its left partner would be emitted with nulls.
 		matters := c.inOn && j.state.EmitsUnmatched(side) || !c.inOn && j.state.EmitsUnmatched(1-side)
 
 		if own := ofSide(c.Expr, side); own != nil && !matters {

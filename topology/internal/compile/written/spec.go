@@ -28,9 +28,11 @@ type Spec struct {
 	// SkipSecrets leaves the secrets of expressions unread. A graph that needs one can then be
 	// planned and described, but Step.New returns an error.
 	SkipSecrets bool
-	// Network reaches the services. It is nil except in Weir's own tests.
+	// Network replaces the real network for connections to external services. It is nil except in
+	// Weir's own tests.
 	Network tcp.Network
-	// NoRules turns the optimizer's rules off, and PruneState is optimizer.prune_state.
+	// NoRules turns the optimizer's rules off. PruneState is the setting optimizer.prune_state, which
+	// lets joins and buffers store only the fields that the pipeline reads.
 	NoRules, PruneState bool
 	// PruneTables is the setting optimizer.prune_tables. It lets new tables store only the fields
 	// that the pipeline reads, and implies PruneState.
@@ -40,14 +42,17 @@ type Spec struct {
 	Places map[string]string
 	// Names has the views and columns of that script, for messages and commands. It may be nil.
 	Names *scriptnames.Names
-	// Upserts names the sinks whose tables have a PRIMARY KEY in that script. Their topics hold rows, whatever feeds them.
+	// Upserts names the sinks whose tables have a PRIMARY KEY in that script. In their topics, a record
+	// replaces the previous one with its key, even if the sink's input is a stream.
 	Upserts []string
 	// NullFilters names the filters with which that script enforces NOT NULL. They count what they drop.
 	NullFilters []string
-	// EveryUpdate is true if results must not wait for a checkpoint, unless emit asks for that.
+	// EveryUpdate is true for a job with the guarantee at_least_once. Results must then be written at
+	// once, and not be held back until a checkpoint, unless the option emit asks for that.
 	EveryUpdate bool
-	// Reordering is nil unless the joins of that script can run in a better order. A Form is
-	// another pipeline for the same script, which a job may run in place of this one.
+	// A Form is another pipeline for the same script, which a job may run in place of this one.
+	// Reordering has the forms that run the script's joins in a better order, and is nil if there are
+	// none.
 	Reordering []*Form
 	// InKeyOrder is the form whose lookup joins keep the records of a declared key in order. It is
 	// nil unless the lookups, as they are written, would lose that order.
@@ -57,7 +62,8 @@ type Spec struct {
 	InMillis *Form
 	// SQLRules is the version of the rules that made the pipeline from a SQL script, or 0.
 	SQLRules int
-	// Compiler is nil for the defaults, which depend on SQLRules.
+	// Compiler is the section compiler of the file. It is nil for the defaults, which depend on
+	// SQLRules.
 	Compiler *Settings
 }
 
@@ -151,15 +157,16 @@ type Start struct {
 	Latest bool
 	// At is the time of the first record to read.
 	At time.Time
-	// Ago, if it is positive, is how long before the source's first start the first record to read lies.
-	// Latest and At are then zero.
+	// Ago, if it is positive, is a relative start: reading begins that long before the time at which
+	// the job first starts the source. Latest and At are then zero.
 	Ago time.Duration
 	// Group names a consumer group whose committed offsets are the start. Latest and At are then zero.
 	Group string
 	// Otherwise is "earliest" or "latest", for the partitions in which Group has no offset. If it is
 	// empty, such a partition is an error.
 	Otherwise string
-	// Optional makes Otherwise apply even if Group has no offset for the source.
+	// Optional makes Otherwise apply even if Group has no offset in any partition of the source. That
+	// is normally an error, because it suggests a wrong group name.
 	Optional bool
 }
 

@@ -91,9 +91,11 @@ type Source struct {
 	// record. Operator.Complete then decodes that record again.
 	Completes bool
 	// KeepsRows is true if a table stores the rows by key. Every change event without a key is then
-	// a record error. NeedsDeletes makes that an error only for an event that deletes a row.
+	// a record error. NeedsDeletes is true if deletions must reach a table or a sink downstream.
+	// Without KeepsRows, it makes a missing key an error only for an event that deletes a row.
 	KeepsRows, NeedsDeletes bool
-	// DatesDeletes gives the tombstone of a change event the time of the change as its timestamp.
+	// DatesDeletes is true if the tombstone that is made from a delete event must have the time of
+	// the change as its timestamp; dag/versions.go tells when that is needed.
 	DatesDeletes bool
 
 	// primaryKey has the columns of primary_key, sorted. It is nil without that option.
@@ -116,7 +118,8 @@ type Source struct {
 	required types.Type
 	// declared has the fields of Spec.Declared that the decoder checks, sorted by name.
 	declared schema.Type
-	// times has the time fields of the latest schema inside a JSON value.
+	// A JSON record can carry its own schema in its envelope. times has the date and time fields of
+	// the latest such schema, or nil.
 	times atomic.Pointer[schema.Type]
 }
 
@@ -179,7 +182,7 @@ func (s *Source) adjustsFields() bool {
 	return s.declared.Fields != nil || s.nulling != nil || s.metadata.fields != nil || s.required.Kind == types.Struct
 }
 
-// load loads the schema that the section in of names, and returns its type. It returns nil if the
+// load loads the schema that of.Section configures, and returns its type. It returns nil if the
 // format has no schemas, if this compilation loads none, or after it has reported an error.
 func (p *part) load(r *schemas.Resolver, of *schemas.Part) *schema.Type {
 	keys := schemas.SourceKeys()

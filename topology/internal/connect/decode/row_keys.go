@@ -87,11 +87,11 @@ func (k *rowKeys) oldKey(b *record.Batch, e *envelope.Event, newKey []byte) ([]b
 		return nil, 0, err
 	}
 
-	// The old key may be incomplete (i >= 0). That is harmless in two cases, because Debezium sends
-	// a delete event of its own before each tombstone, and for each change of the Kafka key. One is
-	// a tombstone. The other is an update whose Kafka key is the primary key (bare), which has
-	// therefore not changed. Otherwise it is an error. listed is true if the old row names all
-	// columns, so that the missing one is null there.
+	// The old key may be incomplete (i >= 0). That is an error, with two exceptions. A tombstone
+	// needs no key, because Debezium sends a delete event before it. An update whose Kafka key is
+	// the primary key (bare) has not changed that key, because Debezium sends a delete event for
+	// each change of the Kafka key. listed is true if the old row names all key columns, so that
+	// the missing value is an explicit null.
 	tombstone := !e.Updates() && !e.Deletes()
 	listed := !slices.ContainsFunc(k.values, func(value []byte) bool { return value == nil })
 	switch i := k.complete(); {
@@ -178,8 +178,9 @@ func (k *rowKeys) blank() bool {
 }
 
 // describe attaches the kind of the event and a hash of its Kafka key to r, for the operator that
-// stores the table. It attaches nothing if the Kafka key is absent, or has exactly the columns of
-// the primary key.
+// stores the table. Several Kafka keys can write one row, and that operator must not let the
+// tombstone of one delete the row of another. It attaches nothing if the Kafka key is absent, or
+// has exactly the columns of the primary key.
 func (k *rowKeys) describe(b *record.Batch, r *record.Record, kind rowkey.Kind) {
 	if k.exact || k.kafkaKey == nil {
 		return

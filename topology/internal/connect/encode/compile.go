@@ -3,9 +3,9 @@
 // are [Attributes], [Omission] and [SchemaEncoder].
 //
 // Inside a pipeline, a key is text. A derived schema is one that Weir makes from the types of the
-// stream, because the sink names no version, file or text. An original is the encoded payload that
-// a source has read. It travels along in an internal header, so that a sink with the same schema
-// can keep the bytes of unedited fields.
+// stream, because the sink gives no schema by a registry version, a file or an inline text. An
+// original is the encoded payload that a source has read. It travels along in an internal header,
+// so that a sink with the same schema can keep the bytes of unedited fields.
 //
 // A method Does describes a step. The instances of a cluster compare those texts to check that they
 // run the same plan.
@@ -113,14 +113,16 @@ type part struct {
 	writer *serde.Writer
 	// known is the type of the stream.
 	known *schema.Type
-	// static also has the precisions of computed decimals. Only a derived Avro schema takes them,
-	// because the other formats have been written without.
+	// static is the type that the compiler has inferred from the expressions. Unlike known, it has
+	// the precisions of computed decimals. Only a derived Avro schema uses them. The schemas of the
+	// other formats have always been derived without them, and must stay the same.
 	static *scalar.Type
 	// copies is true if the keys or values come from sources, at most with edited fields.
 	copies bool
 }
 
-// Compile checks the keys of a sink. given has them as Items, and the path of the sink.
+// Compile checks the options of a sink, and reports errors to r. given is the sink's section of the
+// pipeline file, with its path and an item for each option.
 func Compile(r *schemas.Resolver, topic, format string, given verb.Arg) *Sink {
 	get := func(name string) verb.Arg { return schemas.Get(given, name) }
 	s := &Sink{KeyFormat: r.Enum(get("key_format"), Properties()), Partitioner: r.Enum(get("partitioner"), Properties())}
@@ -188,6 +190,7 @@ func (p *part) load(r *schemas.Resolver, name string, t *schema.Type) {
 	}
 	t, ok := p.withFields(r, t)
 	switch {
+	// r is not active if the pipeline is compiled without loading schemas, or after an error.
 	case !ok || !r.Active():
 		return
 	case p.derives():
@@ -213,6 +216,8 @@ func (p *part) withFields(r *schemas.Resolver, t *schema.Type) (_ *schema.Type, 
 		r.Errorf(fields, "has no effect with version or file, which give the whole schema")
 		return nil, false
 	}
+	// A name that the stream lacks is an error only if the stream's fields are known and schemas are
+	// being loaded (r.Active).
 	closed := t.Kind == schema.Record && r.Active()
 	record := &schema.Type{Kind: schema.Record, Fields: slices.Clone(t.Fields)}
 	ok = true
@@ -300,7 +305,8 @@ func (p *part) derivable(r *schemas.Resolver, t *schema.Type) *schema.Type {
 		return t
 	}
 	t = withPrecisions(t, p.static)
-	// Registries do not compare scales, so a guess that is corrected later would corrupt amounts.
+	// Do not guess a missing scale. A registry would accept a later schema with another scale as
+	// compatible, and consumers would then read amounts with the decimal point in the wrong place.
 	if entries := unscaledDecimals("", t); entries != nil {
 		r.Errorf(p.Section, "an Avro decimal needs a precision and a scale; give them in this section, "+
 			"as in fields: {%s}", strings.Join(entries, ", "))

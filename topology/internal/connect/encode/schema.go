@@ -16,11 +16,13 @@ import (
 )
 
 // SchemaEncoder is the step.Func that encodes keys and values with their schemas. It runs in the
-// subtask that writes the record, so the partition follows from the decoded key.
+// subtask that writes the record, so the partition is chosen by the key's text, and not by its
+// encoded bytes.
 type SchemaEncoder struct {
 	sink *Sink
-	// convert turns the stream's values into the sink's format, or into JSON for values. It is nil if
-	// they have that form already.
+	// convert turns the stream's values into the sink's format. If that format has schemas, it
+	// turns them into JSON, which the field values then encodes. It is nil if they have that form
+	// already.
 	convert *format.Encoder
 	// keys and values are nil for a format without schemas.
 	keys, values *serde.Encoder
@@ -61,7 +63,7 @@ func (e *SchemaEncoder) Apply(b *record.Batch, r *record.Record) (keep bool, err
 	}
 	out.Headers = schemas.WithoutIDs(out.Headers, e.keys != nil, e.values != nil)
 	if e.keys != nil && out.Key != nil {
-		// The key group decides the partition. Fix it while the key is still text.
+		// The key group decides the partition. Compute it now, while the key is still text.
 		if out.Group == record.NoGroup {
 			out.Group = record.GroupOf(out.Key, e.groups)
 		}
@@ -80,7 +82,8 @@ func (e *SchemaEncoder) Apply(b *record.Batch, r *record.Record) (keep bool, err
 	return true, nil
 }
 
-// originals returns the headers in which r may have its original payload.
+// originals returns the headers in which r may carry the payload as its source has read it. It
+// returns nil unless the keys or values of p come from sources; see Sink.Copy.
 func (p *part) originals(r *record.Record) []record.Header {
 	if p.copies {
 		return r.Headers
@@ -111,6 +114,8 @@ func (e *SchemaEncoder) value(b *record.Batch, value []byte, originals []record.
 	if err == nil {
 		return out, nil
 	}
+	// The known fields are those of the stream's type. A derived schema may have further ones, from
+	// schema.fields, so its own type is used.
 	known := e.sink.value.known
 	if e.sink.value.derives() {
 		known = e.sink.value.writer.Type()

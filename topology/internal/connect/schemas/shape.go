@@ -57,7 +57,8 @@ func declareObjects(objects map[string]row.Schema, prefix string, f schema.Field
 	}
 }
 
-// Inherited returns the type of the source field that a path of a stream is a copy of, or nil.
+// Inherited looks up a field of a stream by its path, such as buyer.address. If the field is a copy
+// of a source's field, it returns the type of that source field, and otherwise nil.
 type Inherited func(path string) *schema.Type
 
 // TypeOf returns the type of the values of a stream, for a derived schema. Every field is nullable.

@@ -15,8 +15,9 @@ import (
 // "2026-01-31T08:00:00Z". This file words the messages for such comparisons.
 
 // TimeMismatch tells why comparing the field at path as text would go wrong. t is the type of that
-// field. The other operand is the text constant, or else, if constant is "", a field of the type
-// other. The result is "" if both operands have the same form, or if t is nil or no timestamp.
+// field. The second operand is either a literal, whose text is in constant, or another field. For a
+// field, constant is "" and other is its type. The result is "" if both operands have the same
+// form, or if t is nil or no timestamp.
 func TimeMismatch(path string, t *schema.Type, constant string, other *schema.Type) string {
 	const otherwise = "compare toMillis() of both sides, or declare the field as a timestamp"
 	digits, otherDigits := timestampDigits(t), timestampDigits(other)

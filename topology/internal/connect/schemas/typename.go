@@ -14,7 +14,8 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// maxPrecision is the number of digits that a decimal of Weir may have on both sides of the point.
+// maxPrecision is the total number of digits that a decimal of Weir may have, before and after the
+// point together.
 const maxPrecision = 2 * logical.MaxDigits
 
 // simpleTypes are the type names without parameters.
@@ -65,7 +66,7 @@ func parseDecimal(text, parameters string, closed bool) (*schema.Type, error) {
 	return &schema.Type{Kind: schema.Decimal, Precision: precision, Scale: scale}, nil
 }
 
-// DeclaredNames lists the types of the fields of a source.
+// DeclaredNames lists the type names that a pipeline may use in the option fields of a source.
 func DeclaredNames() []string {
 	return slices.Concat(row.TypeNames(), []string{"decimal(P,S)", "date", "timestamp", "timestamp(6)", "timestamp(9)"})
 }

@@ -15,8 +15,9 @@ import (
 // Options are what the operator of one subtask is built from.
 type Options struct {
 	Route *Route
-	// Topics are those that the plan writes. Unfit has the error for each permitted topic that the
-	// plan cannot write, because its partition count does not divide the number of key groups.
+	// Topics lists the topics for which the running plan has an output. Unfit has the error for
+	// each permitted topic that the plan cannot write, because its partition count does not divide
+	// the number of key groups.
 	Topics []string
 	Unfit  map[string]error
 	// Program is topic_from, and runs in Frame.
@@ -27,8 +28,9 @@ type Options struct {
 	Reject step.Reject
 }
 
-// chooser evaluates topic_from for each record. Its function drops every input record, and collects
-// the results in out instead, because one record can have several.
+// chooser evaluates topic_from for each record. One input record can have several results, but
+// step.Each can only keep or drop a record. So the function given to Each drops every record and
+// collects the results in out, which Process then puts into the batch.
 type chooser struct {
 	*step.Each
 	opts Options
@@ -71,7 +73,7 @@ func (c *chooser) send(r *record.Record, value []byte, side uint8) {
 }
 
 // streamRecord sends a record of a stream to its topic. A tombstone has no fields, so topic_from
-// may well fail for it, and the error then gives the remedy.
+// may well fail for it, and the error then suggests table: true.
 func (c *chooser) streamRecord(r *record.Record) error {
 	side, err := c.choose(r, r.Value)
 	if err == nil {
@@ -84,16 +86,17 @@ func (c *chooser) streamRecord(r *record.Record) error {
 
 // tableChange handles a change of a table, which has the old and the new row. It writes the new row
 // to its topic. It deletes the old row in its own topic, unless the new row replaces it there. A
-// new row for which no topic can be chosen is an error. Such an old row was never written, and
-// needs no tombstone.
+// new row for which no topic can be chosen is an error. If no topic can be chosen for the old row,
+// that row was never written, and needs no tombstone.
 func (c *chooser) tableChange(r *record.Record) error {
 	before, after, err := change.Rows(r.Value)
 	// A final change only declares that the row will stay as it is, so there is nothing to write.
 	if err != nil || change.IsFinal(r.Value) {
 		return err
 	}
-	// The row may be in any topic, so each gets a tombstone.
-	if before == nil && after == nil { // a backfill deletes a key without telling its row
+	// A backfill, which recomputes a sink from stored rows, can delete a key without giving its old
+	// row. That row may be in any topic, so each topic gets a tombstone.
+	if before == nil && after == nil {
 		for side := range c.opts.Topics {
 			c.send(r, nil, uint8(side))
 		}

@@ -15,7 +15,7 @@ import (
 // index of a topic must fit record.Record.Side.
 const MaxTopics = 100
 
-// Properties describes the keys of such a sink.
+// Properties describes the options with which a sink chooses its topics.
 func Properties() []verb.Property {
 	return []verb.Property{
 		{
@@ -32,13 +32,14 @@ func Properties() []verb.Property {
 
 // Route describes the topics that a sink may write.
 type Route struct {
-	// From, Topics and TopicPattern are the keys of the sink.
+	// From, Topics and TopicPattern are the sink's options topic_from, topics and topic_pattern.
 	From         string
 	Topics       []string
 	TopicPattern string
 	// Pattern is nil without TopicPattern.
 	Pattern *subscription.Pattern
-	// Reserved reports whether the job has another use for a topic, which Pattern then does not match.
+	// Reserved reports whether the job has another use for a topic. The sink may not write such a
+	// topic just because it matches Pattern.
 	Reserved func(topic string) bool
 }
 
@@ -69,7 +70,8 @@ func (r *Route) Among(existing []string) []string {
 	return topics
 }
 
-// String describes the route. Checkpoints store the text, which is not a valid topic name.
+// String describes the route. Checkpoints store the text where other sinks have their topic. It is
+// not a valid topic name, and so cannot be mistaken for one.
 func (r *Route) String() string {
 	permitted := slices.Sorted(slices.Values(r.Topics))
 	if r.TopicPattern != "" {

@@ -16,8 +16,9 @@ const (
 	defaultTimeout, maxTimeout = 30 * time.Second, time.Hour
 )
 
-// compile checks the keys of a section apart from the address, and returns the table to write. The
-// columns get their types from the sink's records, unless the rest of the sink has an error.
+// compile checks the options of a section, except url, username and password, and returns the table
+// to write. The columns get their types from the sink's records. If the rest of the sink has an
+// error, those types are unknown (sink.Types is nil), and the checks that need them are skipped.
 func (d dialect) compile(c *kind.Compiler, given verb.Arg, sink *kind.Sink) *sqltable.Spec {
 	t := d.parse(c.Values, given)
 	t.KeyFormat, t.CutsTimes = sink.Encoding.KeyFormat, sink.Encoding.CutsTimes

@@ -13,8 +13,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// memoryBytes is for four connections, each with a batch of 2 MiB as rows, as parameters and as a
-// message.
+// memoryBytes estimates the memory that the destination needs. It has four connections, and each
+// holds a batch of 2 MiB three times: as rows, as the statement's parameters and as the message to
+// the database.
 const memoryBytes = 4 * 3 * 2 << 20
 
 // dialect has the rules of a database for the definition of a table.
@@ -52,7 +53,8 @@ func tableProperties(tableDoc string) []verb.Property {
 
 // describe returns what the job must know about a destination that writes the table t. label names
 // the database. With key columns the destination upserts and deletes, and without them it appends.
-// The result has no summary, because weir plan has a section of its own for tables.
+// Target.Summary, the line that weir plan prints for a destination, stays empty, because weir plan
+// describes tables in a section of their own.
 func describe(label string, t *sqltable.Spec) destination.Target {
 	upserts := len(t.Key) > 0
 	described := destination.Target{

@@ -12,11 +12,12 @@ import (
 // timeWithDigits matches a type of time with the digits of a second that a column can have.
 var timeWithDigits = regexp.MustCompile(`^(timestamp|local_timestamp|time)\(([0-6])\)$`)
 
-// withColumns returns the known fields with the changes and additions of the option fields, which
-// is given. A time there may have any number of digits up to 6, as in timestamp(2).
-// kind.WithColumns knows only those of a unit, such as 3 for milliseconds, so it gets the type
-// without digits, and they are set afterwards. The sink compares them with the digits of its
-// column.
+// withColumns returns the known fields with the changes and additions that the user has written in
+// the option "fields". The parameter given is that option.
+//
+// A time type there may have a precision from 0 to 6, as in timestamp(2). kind.WithColumns accepts
+// only the precisions of whole units, such as 3 for milliseconds. So it gets the type without the
+// precision, which is put into Scale afterwards. The sink compares that with its column's precision.
 func withColumns(c *verb.Compiler, known []schema.Field, given verb.Arg) []schema.Field {
 	digits := map[string]int{}
 	given.Items = slices.Clone(given.Items)

@@ -10,7 +10,8 @@ import (
 // keyPartTypes returns a type for each column in the option key. With several columns, the nth
 // takes the nth part of the record's key, and gets a type that fits that part in all inputs of the
 // sink. An entry is nil if the type is unknown, or if there is only one column. keyPartTypes
-// reports an input whose key has another number of parts, because no record could be written.
+// reports an error if the key of an input has more or fewer parts than there are columns, because
+// no record of that input could be written.
 func keyPartTypes(c *verb.Compiler, key verb.Arg, sink *kind.Sink) []*schema.Type {
 	common := make([]*schema.Type, len(key.Items))
 	if len(common) < 2 {

@@ -28,9 +28,9 @@ func (d dialect) checkLimits(c *verb.Compiler, given verb.Arg, t *sqltable.Spec)
 	}
 }
 
-// checkCreatedTypes applies if Weir creates the table. It reports each entry of the option fields
-// whose column would refuse all values of its field. t.Fields begins with the fields in written, in
-// the same order.
+// checkCreatedTypes applies if Weir creates the table. It reports each entry of the option
+// "fields" that gives a column a type that no value of its field fits. t.Fields begins with the
+// fields in written, in the same order.
 func (d dialect) checkCreatedTypes(c *verb.Compiler, fields verb.Arg, t *sqltable.Spec, written []schema.Field) {
 	if !t.Create {
 		return
@@ -53,7 +53,9 @@ func (d dialect) fitsCreatedColumn(value schema.Kind, column *schema.Type) bool 
 	// A value of unknown kind may fit anywhere, and a column of text or JSON takes any value.
 	case value == schema.Any, value == to, to == schema.String, slices.Contains(asJSON, to):
 		return true
-	case to == schema.List: // only a list of scalars becomes an array
+	// The value is no list, so it does not fit an array. But the column is an array only if the
+	// database has arrays and the elements are scalars. Otherwise it is JSON.
+	case to == schema.List:
 		element := kind.OrAny(column.Element).Kind
 		return !d.hasArrays || element == schema.List || slices.Contains(asJSON, element)
 	case value == schema.Int, value == schema.Float, value == schema.Decimal:
@@ -66,8 +68,10 @@ func (d dialect) fitsCreatedColumn(value schema.Kind, column *schema.Type) bool 
 
 // checkSingleKeyColumn reports a sink that names one key column, although its input has a key of
 // several parts, such as (shop, day). The column then gets that key as a list. If the records also
-// have a field of that name, such as the number shop, the two could never be equal. A text field may
-// hold the whole key, unless the sink has set the key itself.
+// have a field of that name, such as the number shop, the two could never be equal.
+//
+// A text field is accepted, because it may hold the text of the whole key. That exception is only for
+// a key that comes with the input, not for one that the sink sets itself (Rekeyed).
 func checkSingleKeyColumn(c *verb.Compiler, key verb.Arg, written []schema.Field, sink *kind.Sink) {
 	if len(key.Items) != 1 {
 		return

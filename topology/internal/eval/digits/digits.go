@@ -15,9 +15,9 @@ import (
 // factor between two words.
 const ones, zeroDigits, eightDigits = 0x0101010101010101, ones * '0', 100_000_000
 
-// Parse reads up to 18 digits after an optional minus sign, which cannot overflow. It reports false
-// for any other text. From 4 to 16 digits without a sign are read as words, with two loads that may
-// overlap.
+// Parse reads an optional minus sign and up to 18 digits, which always fit an int64. It reports false
+// for any other text. A text of 4 to 16 digits without a sign is read as words, with two loads that
+// may overlap.
 func Parse(raw []byte) (int64, bool) {
 	switch n := len(raw); {
 	case n < 4 || n > 16 || raw[0] == '-':
@@ -100,7 +100,7 @@ const MaxKnown = 16
 // Known returns the number in text[start:end], which must be 1 to MaxKnown digits. It reads whole
 // words of text, so that the length of a short number causes no branch.
 func Known(text []byte, start, end int) int64 {
-	if end < 8 {
+	if end < 8 { // text has no whole word that ends with the number
 		n, _ := parseBytes(text[start:end])
 		return n
 	}
@@ -113,7 +113,8 @@ func Known(text []byte, start, end int) int64 {
 }
 
 // ParsePointed reads four to eight bytes that are digits with one point between them. It returns the
-// number without its point, and the digits after that point. The length causes no branch.
+// number without its point, and in scale the number of digits after that point. All lengths run the
+// same code, so the processor has no branch to mispredict.
 func ParsePointed(raw []byte) (n int64, scale int, ok bool) {
 	size := len(raw)
 	if size < 4 || size > 8 {

@@ -19,26 +19,32 @@ import (
 // expression/fast_fields.go implement the methods.
 type Frame interface {
 	typed.Input
-	// Behind returns a Frame for a later step that sees the same value as the frame first. Both
-	// steps then share one scan and their registers.
+	// Behind is for a step that runs after ("behind") another one, and sees the same record with
+	// the same value. The parameter first is the frame of that earlier step, and must not have
+	// loaded a record yet. Behind returns a Frame, as an untyped value, with which both steps share
+	// one scan and their registers.
 	Behind(b *typed.Builder, first *expression.Frame) any
 	// TurnOff makes all records take the general path.
 	TurnOff()
 	// Share lets the frame use the scans of other frames.
 	Share(scans *scanshare.Table)
+	// Shape returns the format, columns and key of the frame's records.
 	Shape() *format.Shape
-	// KeepScan lets the next Load of the frame keep the scan of the loaded record.
+	// KeepScan saves a second scan when the fast path has failed on a record, and the general path
+	// is about to load it again. expression.Frame.Load normally discards the scan. After KeepScan,
+	// the next Load keeps it if it gets the same record, whose value must not have changed.
 	KeepScan()
 	// Code returns the form of p that package typed compiles, or nil if p has none.
 	Code(p *expression.Program) *typed.Code
 	// Compile adds the instructions of p to b, and returns the register with the result.
 	Compile(b *typed.Builder, p *expression.Program) *typed.Register
-	// Verbatim returns a register with the unparsed text of a JSON member. It returns nil unless p
-	// only copies a member of type t, which is Any or Int.
+	// Verbatim returns a register with the unparsed text of a JSON member, so that a step can copy
+	// the member without parsing it. It returns nil unless t is row.Any or row.Int, and p does
+	// nothing but read a member of that type.
 	Verbatim(b *typed.Builder, p *expression.Program, t row.Type) *typed.Register
 }
 
-// Of returns nil if f is nil or its fast path is turned off.
+// Of returns the fast path of f. It returns nil if f is nil or its fast path is turned off.
 func Of(f *expression.Frame) Frame {
 	if fast := f.FastPath(); fast != nil {
 		return fast.(Frame)

@@ -21,7 +21,7 @@ const MaxResult = 16 << 20
 
 var errTooLarge = fmt.Errorf("the result is larger than %d MiB", MaxResult>>20)
 
-// Result is the type of a function's result, unless that is null.
+// Result is the type of a function's result. The result may also be null.
 type Result string
 
 // The types of results.
@@ -91,7 +91,8 @@ var numbers = []row.Kind{row.IsInt, row.IsFloat, row.IsLargeInt, row.IsDecimal}
 // integer returns a parameter for a whole number from least to most, which it prepares as an int64.
 func integer(name string, least, most int64) param {
 	return param{name: name, kinds: numbers, want: "an int", prepare: func(v row.Value) (any, error) {
-		n, err := v.As(row.Decimal) // a computed float converts to an int only in this way
+		// As does not convert a computed float, such as the result of 4.0 / 2, directly to an int.
+		n, err := v.As(row.Decimal)
 		if err == nil {
 			n, err = n.As(row.Int)
 		}

@@ -80,6 +80,7 @@ func unescape(text string) (row.Value, error) {
 
 func urlDecode(args []Arg) (row.Value, error) { return unescape(string(args[0].Text())) }
 
+// urlEncode writes a space as %20, because + means a space only in a query, and not in a path.
 func urlEncode(args []Arg) (row.Value, error) {
 	return row.OfString(strings.ReplaceAll(url.QueryEscape(string(args[0].Text())), "+", "%20")), nil
 }
@@ -111,7 +112,8 @@ func isIP(args []Arg) (row.Value, error) {
 
 // inCIDR implements inCIDR(ip, network...).
 func inCIDR(args []Arg) (row.Value, error) {
-	address, _ := args[0].prepared.(netip.Addr) // no network contains the zero address of a null
+	// A null argument leaves the zero Addr, which no network contains, so the result is false.
+	address, _ := args[0].prepared.(netip.Addr)
 	return row.OfBool(slices.ContainsFunc(args[1:], func(a Arg) bool {
 		network, _ := a.prepared.(netip.Prefix)
 		return network.Contains(address)

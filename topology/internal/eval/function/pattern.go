@@ -8,9 +8,9 @@ import (
 	"unicode/utf8"
 )
 
-// pattern is a compiled regular expression. Package regexp skips ahead only to a literal at the very
-// start of a pattern. A pattern also skips to a literal that follows something short, as in
-// (&|^)id=([^&]*).
+// pattern is a compiled regular expression. Package regexp speeds up a search by jumping to a
+// literal, but only if the expression begins with it. This type also jumps to a literal that
+// follows a short prefix, such as "id=" in (&|^)id=([^&]*).
 type pattern struct {
 	*regexp.Regexp
 	// literal is part of every match, after at most lead bytes. It is empty if there is no such text.
@@ -18,7 +18,8 @@ type pattern struct {
 	lead    int
 }
 
-// maxLead stands for any greater or unlimited size.
+// maxLead is the limit for the bytes before the literal. maxSize also returns it for a part of
+// unlimited size.
 const maxLead = 64
 
 // newPattern looks for the first case-sensitive literal among the top-level parts of re. It gives
@@ -30,7 +31,8 @@ func newPattern(re *regexp.Regexp) *pattern {
 		return p
 	}
 	for _, part := range tree.Sub {
-		// The replacement character also matches bytes that are not UTF-8.
+		// A literal with U+FFFD is not usable: regexp also matches it with invalid UTF-8, which a
+		// search for its bytes would miss.
 		if part.Op == syntax.OpLiteral && part.Flags&syntax.FoldCase == 0 && !slices.Contains(part.Rune, utf8.RuneError) {
 			p.literal = []byte(string(part.Rune))
 			break

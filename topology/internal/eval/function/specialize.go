@@ -13,8 +13,9 @@ import (
 // value that needs Apply. It belongs to one goroutine, and never overwrites an earlier result.
 type Special func(first row.Value) (row.Value, bool)
 
-// Specialize returns nil unless the function has a cheaper form, and all arguments but the first are
-// constants.
+// Specialize returns the cheaper form of the call. It returns nil unless the function has such a
+// form, and all arguments but the first are constants. c.constants has null for an argument that is
+// not a constant.
 func (c *Call) Specialize() Special {
 	if c.specialize == nil || slices.ContainsFunc(c.constants[1:], Arg.IsNull) {
 		return nil
@@ -48,8 +49,10 @@ func formatByPeriod(constants []Arg) Special {
 	}
 }
 
-// periodOf returns the part of the local period around t in which the zone has the offset of t. size
-// and the results are in milliseconds.
+// periodOf returns the start and the end of the local day, hour, minute or second that contains t,
+// depending on size. If the zone changes its offset in that period, as for daylight saving time,
+// the range is cut at the change, because the text may differ beyond it. size and the results are
+// in milliseconds.
 func periodOf(t time.Time, size int64) (from, to int64) {
 	_, offset := t.Zone()
 	from = t.UnixMilli() - ((t.UnixMilli()+int64(offset)*1000)%size+size)%size
@@ -102,7 +105,7 @@ func extractByMatcher(constants []Arg) Special {
 }
 
 // replaceByMatcher is a faster regexReplace for the simple patterns that a matcher supports, and a
-// short replacement without references.
+// short replacement without references to groups, such as $1.
 func replaceByMatcher(constants []Arg) Special {
 	const sharedBytes = 4 << 10 // results share an allocation
 	m, literal := newMatcher(constants[1].prepared.(*pattern).String(), 0), constants[2].Text()

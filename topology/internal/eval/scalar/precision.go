@@ -18,7 +18,8 @@ import (
 // intDigits is the number of digits of the largest int, and so of the largest count.
 const intDigits = 19
 
-// digits bounds the digits of a number before and after the point. The zero value is no bound.
+// digits bounds the digits of a number before and after the point. The zero value means that no
+// bound is known.
 type digits struct {
 	// known is false if there is no bound. whole and scale are the most digits before and after the
 	// point.
@@ -43,8 +44,8 @@ func digitsOf(t *Type) digits {
 	return digits{}
 }
 
-// decimal returns the decimal type that holds all numbers within d. It has no precision if d is no
-// bound.
+// decimal returns the decimal type that holds all numbers within d. It has no precision if the
+// bound is not known.
 func (d digits) decimal() *Type {
 	if !d.known {
 		return &Type{Kind: schema.Decimal, Quotient: d.scale >= decimal.QuotientScale}
@@ -72,7 +73,8 @@ func Mean(t *Type) *Type {
 	return d.decimal()
 }
 
-// digits returns the bound of a node whose arithmetic is decimal.
+// digits returns the bound for the values of n, which is part of an expression that is computed
+// with decimals.
 func (r Record) digits(n Node) digits {
 	switch n := n.(type) {
 	case Opaque:
@@ -109,8 +111,10 @@ func (r Record) digitsOfCall(c Call) (d digits) {
 		if len(c.Args) == 2 {
 			d = arithmetic(c.Fn, d, r.digits(c.Args[1]))
 		}
-	case "expr.abs", "expr.min", "expr.max": // without a decimal, their arguments are computed as floats
+	case "expr.abs", "expr.min", "expr.max":
 		d = r.digitsOfAny(c.Args)
+		// If no argument is a decimal, a fraction such as 1.5 is computed as a float, whose digits
+		// have no bound.
 		d.known = d.known && (d.exact || d.scale == 0)
 	case "weir.decimal":
 		d = r.digitsOfAny(c.Args)

@@ -58,7 +58,8 @@ func Stored(t *Type, column row.Type) *Type {
 	return OfStorage(column)
 }
 
-// OfColumns returns the type of an object with the given members. known refines their types.
+// OfColumns returns the type of an object with the given members. known is an object type with more
+// exact types for some of them, such as the precision of a decimal. It may be nil.
 func OfColumns(columns []row.Column, known *Type) *Type {
 	t := &Type{Kind: schema.Record}
 	for _, c := range columns {
@@ -196,7 +197,8 @@ func (r Record) member(c Call) *Type {
 
 // column returns the type of the part of the record that c reads, or nil if that is unknown. The
 // path of a field starts inside the value. The other paths start with a name for the whole key or
-// the whole value, which is skipped. The attribute key has a known type only if the key is a time.
+// the whole value, which is skipped. An expression that reads the record's whole key by the name
+// key (an Attribute) gets a type only if the key is a time.
 func (r Record) column(c Column) *Type {
 	var path []string
 	for _, step := range c.Path {
@@ -214,7 +216,8 @@ func (r Record) column(c Column) *Type {
 }
 
 // choices returns the arguments of a call that yields one of them unchanged, without the literal
-// nil. It returns none for any other call. The literal nil is the only Const of type Any.
+// nil. It returns none for any other call. The literal nil is the only Const of type Any. See Call
+// for the names "chain" and "shared".
 func (c Call) choices() []Node {
 	var list []Node
 	switch c.Fn {

@@ -47,7 +47,8 @@ func elementsOf(v row.Value, t types.Type) ([]row.Value, error) {
 // arrayBody computes a function from the elements of its first argument, and from all arguments.
 type arrayBody func(list, args []row.Value) (row.Value, error)
 
-// of returns the body for the call e. It gives null if the array is null.
+// of turns b into an ordinary body for the call e: one that decodes the first argument and passes
+// its elements to b. That body gives null if the array is null.
 func (b arrayBody) of(e *expr.Expr) body {
 	return func(v []row.Value) (row.Value, error) {
 		list, err := elementsOf(v[0], e.Args[0].Type)
@@ -60,7 +61,8 @@ func (b arrayBody) of(e *expr.Expr) body {
 
 func ofArray(b arrayBody) builder { return typed(b.of) }
 
-// withElement builds a function that edits an array with a value, which may be null.
+// withElement builds a function that edits an array with a value, which may be null. It cannot use
+// ofArray, whose functions give null as soon as any argument is null.
 func withElement(edit func(list []row.Value, x row.Value) []row.Value) builder {
 	b := arrayBody(func(list, v []row.Value) (row.Value, error) { return array(edit(list, v[1])) })
 	return func(e *expr.Expr, args []Eval) (Eval, error) { return call(args, false, b.of(e)), nil }
@@ -160,6 +162,8 @@ func sortArray(list, v []row.Value) (row.Value, error) {
 		nullsFirst = v[2].Bool()
 	}
 
+	// Sort only the values that are not null. list keeps its length, so the difference between the
+	// two lengths is the number of nulls.
 	values := without(list, null)
 	slices.SortFunc(values, order)
 	if !ascending {

@@ -17,8 +17,8 @@ import (
 )
 
 // A value of BYTES is a string of bytesPrefix and hexadecimal digits in lower case. Such strings
-// survive JSON and sort as their bytes do, so no operator needs to know the type. The prefix tells them
-// from the base64 of a topic.
+// survive JSON and sort as their bytes do, so no operator needs to know the type. In a topic's JSON,
+// bytes are base64 instead. The prefix lets toBytes tell the two forms apart.
 const bytesPrefix = `\x`
 
 // binaries has the functions that convert to and from BYTES. RAW_BYTES gives the content of a value

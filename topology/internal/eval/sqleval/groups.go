@@ -20,15 +20,16 @@ var groups = map[string]builder{
 	"SORT_KEY": plain(sortKey), "REFUSE_NULL": plain(refuseNull), "SUMMED_VALUES": typed(summedValues),
 }
 
-// longList is a size in bytes. A list up to this size cannot have reached the limit on bytes, so it
-// was cut only if it has reached the limit on the number of values.
+// longList is a size in bytes. The operator that collects a list cuts it at 2 MiB
+// (accumulate.ListBytes), and may cut it at function.MaxListed values. A list of up to longList
+// bytes is safely below the first limit, so only the second one can have cut it.
 const longList = 1 << 20
 
 // sortedValues is SORTED_VALUES(items, count, directions). It sorts the collected items of a group,
 // and keeps only their values. An item is a ROW with its value first and its sort terms last.
 // directions has a letter for each term; see compareTerms. count is the number of items that the
-// group should have. The call fails if the list was cut at a limit, because the result would be
-// incomplete.
+// group should have, or 0 to skip the following check. The call fails if the list was cut at a
+// limit, because the result would be incomplete.
 func sortedValues(e *expr.Expr) body {
 	members, directions := e.Args[0].Type.Element().Members(), e.Args[2].Name
 	first := len(members) - len(directions)
@@ -123,7 +124,7 @@ func joinedValues(v []row.Value) (row.Value, error) {
 }
 
 // rowCopies returns the array of the numbers from 1 to its argument. An UNNEST of it repeats a row
-// that often.
+// that often, as EXCEPT ALL and INTERSECT ALL need for equal rows.
 func rowCopies(v []row.Value) (row.Value, error) {
 	if v[0].Int() > function.MaxCopies {
 		return null, fmt.Errorf("the result has %d equal rows, and the limit is %d; remove ALL, or count them with GROUP BY",

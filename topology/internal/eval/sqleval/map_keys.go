@@ -13,7 +13,8 @@ import (
 // A MAP is a JSON object. The name of a member is the text that a sink writes for its key, so each
 // format takes the object as a map of strings.
 
-// nameOfKey returns the name of the JSON member for a key of type t that is not null.
+// nameOfKey returns the name of the JSON member for a key of type t that is not null. A timestamp
+// gets a space between its date and its time.
 func nameOfKey(key row.Value, t types.Type) (row.Value, error) {
 	key, err := written(key, t, []byte(" "))
 	if err != nil {
@@ -63,7 +64,7 @@ func newMap(e *expr.Expr, args []Eval) (Eval, error) {
 func mapOf(pairs []row.Value, t types.Type) (_ row.Value, err error) {
 	for pair := range slices.Chunk(pairs, 2) {
 		if pair[0].IsNull() {
-			break // mapping reports it
+			break // the call of mapping below returns the error for a null key
 		}
 		if pair[0], err = nameOfKey(pair[0], t); err != nil {
 			return null, err

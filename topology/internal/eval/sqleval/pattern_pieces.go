@@ -61,6 +61,8 @@ func timeWriters(e *expr.Expr) (writers []timeWriter, err error) {
 // from 1 to 24, K the hour from 0 to 11, w the week, and Y the year of the week. A week starts on
 // Sunday. A number is padded with zeros to the length of its piece.
 func specialWriter(e *expr.Expr, piece string) timeWriter {
+	// FROM_UNIXTIME and UNIX_TIMESTAMP (hasOldPatterns) follow Java's older SimpleDateFormat, in
+	// which S is a number of milliseconds and not a digit of the fraction.
 	if isFraction(piece) && !hasOldPatterns(e) {
 		return func(t time.Time) string { return fmt.Sprintf("%09d", t.Nanosecond())[:len(piece)] }
 	}

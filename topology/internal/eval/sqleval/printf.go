@@ -116,7 +116,9 @@ func (s specifier) write(v row.Value, t types.Type) (string, error) {
 	}
 
 	bits := uint64(v.Int())
-	if v.Int()>>(t.Bits()-1) == -1 { // a negative number has as many digits as its type
+	// A negative number is written in two's complement with the width of its type, as in Java: -1 is
+	// ff for a TINYINT, and ffffffff for an INT.
+	if v.Int()>>(t.Bits()-1) == -1 {
 		bits &= math.MaxUint64 >> (64 - t.Bits())
 	}
 	return s.number(false, fmt.Sprintf("%"+string(s.verb), bits)), nil

@@ -18,7 +18,7 @@ func HasSecret(e *expr.Expr) bool { return isSecret(e) || slices.ContainsFunc(e.
 
 // keyedHash compiles hmacSHA256(message, key). The key must be a call of secretEnv or secretFile,
 // which names the environment variable or the file with the secret. The secret is read here, unless
-// c.SkipSecrets is set.
+// c.SkipSecrets is set, in which case the evaluator must not be called.
 func (c Compiler) keyedHash(e *expr.Expr) (Eval, *syntax.Error) {
 	message, invalid := c.Compile(e.Args[0])
 	if invalid != nil {
@@ -31,6 +31,8 @@ func (c Compiler) keyedHash(e *expr.Expr) (Eval, *syntax.Error) {
 			"because plans and checkpoints show the text of a query")
 	}
 
+	// Package function computes the hash. It takes the key from key.secret, so the operand's own
+	// value is only a placeholder.
 	key := fixed(null)
 	key.secret = &function.Secret{From: place.Name, Name: place.Args[0].Name, Skip: c.SkipSecrets}
 	eval, err := delegate(keyedHash, operand{eval: message}, key)

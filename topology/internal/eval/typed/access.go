@@ -11,14 +11,15 @@ import (
 )
 
 // This file compiles the access to the parts of a JSON value, such as order.customer or items[0].
-// The instructions read the text in place, and build no map and no list.
+// The instructions read the text in place, and build no map and no list. An instruction gives up by
+// returning false, and the general path then evaluates the expression.
 
 // errUnusual ends a walk over JSON text. It never leaves the package.
 var errUnusual = errors.New("no instruction handles this value")
 
 // Decode sets r to the value at a span of a valid document, as a value of type t. It reports false
-// if the value cannot be converted to t. A plain string and a number of only digits take a shorter
-// way.
+// if the value cannot be converted to t. A string without escape sequences and a number of only
+// digits are decoded here, which is faster than decodeText.
 func (r *Register) Decode(document []byte, at lazyjson.Span, t row.Type) (ok bool) {
 	raw := document[at.Start:at.End:len(document)]
 	switch {
@@ -52,7 +53,8 @@ func (r *Register) decodeText(raw []byte, t row.Type) bool {
 	default:
 		r.Value, err = row.FromJSON(raw)
 	}
-	if t == row.Any && r.Value.Kind() == row.IsFloat { // a reader of decimals needs the digits
+	// Keep the text of a float. A later conversion to a decimal needs its exact digits.
+	if t == row.Any && r.Value.Kind() == row.IsFloat {
 		r.JSON = raw
 	}
 	return err == nil && (t == row.Any || r.Set(r.Value.As(t)))
@@ -65,6 +67,7 @@ func (c *compiler) access(n scalar.Call) *Register {
 	case ok && v.Kind() == row.IsString:
 		return c.member(c.node(n.Args[0]), scalar.Step{Name: string(v.Text()), Optional: n.Fn == "member?"})
 	case ok && v.Kind() == row.IsInt:
+		// split(text, separator)[i] has its own instruction, which builds no list.
 		if text, separator := c.split(n.Args[0]); text != nil {
 			return c.part(text, separator, v.Int())
 		}
@@ -93,7 +96,7 @@ func (m *memberReader) read(out *Register, text []byte) bool {
 // gives null for a null x. The two constants among its operands only keep different accesses from
 // sharing a register.
 func (c *compiler) member(x *Register, step scalar.Step) *Register {
-	if c.general != nil {
+	if c.general != nil { // compiling a General, which must handle every value
 		return c.defineRead(func() (row.Value, error) { return memberOf(x.Value, step) })
 	}
 	return c.Emit("member", func(out *Register) Instruction {
@@ -143,8 +146,8 @@ func (c *compiler) element(x *Register, index int64) *Register {
 }
 
 // mapped recognizes map(list, .name), compiles the list, and returns it with the name. It returns
-// nil for any other node. In the tree, "predicate" wraps the second argument, and "#" is the
-// current element.
+// nil for any other node. In the tree, "predicate" wraps the second argument, "chain" wraps
+// accesses with a ?. among them, and "#" is the current element.
 func (c *compiler) mapped(n scalar.Node) (list *Register, name string) {
 	args, ok := callOf(n, "expr.map")
 	if !ok || len(args) != 2 {

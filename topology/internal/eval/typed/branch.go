@@ -18,8 +18,9 @@ func (c *compiler) branch(n scalar.Node) (Block, *Register) {
 }
 
 // nameOf returns the name by which equal calls find each other and share a register. It returns ""
-// if the call must not be shared. A General shares nothing. Inside a let, or in an expression that
-// calls Weir's functions, equal texts may differ in the values of variables or in secrets.
+// if the call must not be shared. That is always so when compiling the general path (c.general).
+// It is also so where equal texts can have different values: inside a let, whose variables may
+// differ, and in an expression that calls Weir's functions, whose secret arguments the text omits.
 func (c *compiler) nameOf(n scalar.Call) string {
 	if c.general != nil || len(c.variables) > 0 || len(c.Library) > 0 {
 		return ""
@@ -36,6 +37,7 @@ func (c *compiler) logic(n scalar.Call) *Register {
 		if right == nil {
 			return nil
 		}
+		// Connect has a cheaper instruction for some right operands, and otherwise uses this one.
 		return c.Connect(out, left, decides, rest, right, func() bool {
 			x := left
 			if x.Value.Kind() == row.IsBool && x.Value.Bool() != decides {

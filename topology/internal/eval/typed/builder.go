@@ -28,15 +28,16 @@ type Register struct {
 	// JSON is what Value.AppendJSON would write, or nil if that is not known.
 	JSON []byte
 	// Type promises that each value of the register is null or already has this type, so that
-	// Value.As(Type) is not needed. Any promises nothing.
+	// Value.As(Type) is not needed. The type row.Any promises nothing.
 	Type row.Type
 	// Canonical is true if Value is a list whose text is known to be what Value.AppendCanonical
 	// would write. It can then serve as a key without being rewritten.
 	Canonical bool
 	// Plain is true if Value is a string that is known to need no escape sequence.
 	Plain bool
-	// Lazy lets the Load of an Int or an Any skip parsing. Value may then hold the member's JSON text,
-	// as a decimal for a whole number and as the result of row.Verbatim otherwise.
+	// Lazy lets the instruction that reads a JSON member of type row.Int or row.Any (Builder.Load)
+	// skip parsing it. Value may then hold the member's JSON text: as a decimal for a whole number,
+	// and as the result of row.Verbatim otherwise.
 	Lazy bool
 	// constant is true for a register of Builder.Constant, whose Value is known at compile time.
 	constant bool
@@ -90,8 +91,8 @@ type Builder struct {
 }
 
 // Emit returns the register for the operation called name on operands. It calls build unless an
-// earlier instruction has the same name and operands. An empty name is never shared. Emit returns nil
-// if an operand is nil, or if build returns nil.
+// earlier instruction has the same name and operands. With an empty name, it always calls build.
+// Emit returns nil if an operand is nil, or if build returns nil.
 func (b *Builder) Emit(name string, build func(out *Register) Instruction, operands ...*Register) *Register {
 	key := name
 	for _, r := range operands {

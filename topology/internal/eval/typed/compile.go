@@ -18,10 +18,11 @@ import (
 
 // Code is an expression with the definitions of its functions. Several goroutines may compile it.
 type Code struct {
-	// Root has explicit calls for the conversions to decimals and the comparisons of times.
+	// Root is the tree of the expression. Conversions to decimals and comparisons of times, which
+	// are implicit in its text, are explicit calls there.
 	Root scalar.Node
-	// Machine is true if expr's machine defines the result. The machine first reads all of Preload,
-	// and fails even for a column that the expression does not reach.
+	// Machine is true if expr's machine defines the result. The machine first reads all columns in
+	// Preload, so a bad value fails it even if the evaluation would never reach that column.
 	Machine bool
 	Preload []scalar.Column
 	// Library has the expression's calls of Weir's own functions, from package function.
@@ -171,7 +172,7 @@ func (c *compiler) node(n scalar.Node) *Register {
 }
 
 // literal returns the value of a constant or of a negated int. It reports false for any other node.
-// A constant of type Any is nil.
+// A constant of type row.Any is the literal nil, and gives the null value.
 func literal(n scalar.Node) (row.Value, bool) {
 	if args, ok := callOf(n, "-"); ok && len(args) == 1 {
 		v, ok := literal(args[0])

@@ -7,8 +7,8 @@ import (
 )
 
 // The instructions of this file serve both SQL and the expressions of pipeline files. They avoid
-// branches that depend on the values of records, which a processor cannot predict. Each calls
-// general for the values that it leaves out.
+// branches that depend on the values of records, which a processor cannot predict. Each handles only
+// common values, and calls the instruction in its parameter general for all others.
 
 // intTest compares the register x with the constant y. holds has the results for an x that is less
 // than, equal to and greater than y.
@@ -45,12 +45,13 @@ func Compare(out, x, y *Register, holds [3]bool, general Instruction) Instructio
 	return general
 }
 
-// Connect returns the instruction of an and, or of an or if decides is true. rest and right must be
-// the results of the last Branch, which has compiled the right operand.
+// Connect returns the instruction of AND or OR. decides is the value of the left operand that settles
+// the result: false for AND, and true for OR. rest and right must be the results of the last Branch,
+// which has compiled the right operand.
 //
 // If that operand only compares a register with a constant int, as in ok && n > 5, it is cheaper to
-// compute it always than to branch. The instruction then counts the true operands: an and needs
-// two, and an or needs one. For any other operand, Connect returns general.
+// compute it always than to branch. The instruction then counts the true operands: AND needs two,
+// and OR needs one. For any other operand, Connect returns general.
 func (b *Builder) Connect(
 	out, left *Register, decides bool, rest Block, right *Register, general Instruction,
 ) Instruction {

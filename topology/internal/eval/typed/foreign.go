@@ -5,18 +5,20 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// This file has the operations that a Code.Foreign needs besides Emit and Constant.
+// This file has the operations that the compiler of another language, such as SQL, needs besides
+// Emit and Constant; see Code.Foreign.
 
 // RecordPrefix marks the name of a column as that of an attribute of the record, such as its key. A
-// plain name could instead mean a field, or a key that is named after a field. There is also the
-// bool RecordPrefix + "tombstone".
+// plain name could instead mean a field, or the record's key under the name of the field that it
+// was set from (scalar.NamedKey). One such attribute is the bool RecordPrefix + "tombstone".
 const RecordPrefix = "record."
 
 // KafkaTime follows RecordPrefix in the name of the timestamp that a record has in its topic.
 const KafkaTime = "kafka_time"
 
-// Branch returns the instructions that compile adds, for a caller that runs them only for some
-// records. No later instruction shares their registers.
+// Branch calls the function compile, and returns the instructions that it has added as a separate
+// Block, with its result. The caller runs that block only for some records, so no later instruction
+// shares its registers: they may hold the values of an earlier record.
 func (b *Builder) Branch(compile func() *Register) (Block, *Register) {
 	start, outer := b.mark(), b.loads
 	b.loads = nil
@@ -26,7 +28,8 @@ func (b *Builder) Branch(compile func() *Register) (Block, *Register) {
 	return block, x
 }
 
-// Buffer returns the memory for a computed text, which Release replaces.
+// Buffer returns the slice into which an instruction writes the text of r. It is a pointer, because
+// Builder.Release replaces the slice between runs.
 func (r *Register) Buffer() *[]byte { return &r.buf }
 
 // Small returns the int or the decimal in r, and reports whether r has a small one.

@@ -16,8 +16,11 @@ import (
 // expr that have an instruction.
 
 // library compiles a call of package function. If expr's virtual machine defines the expression
-// (Code.Machine), only a function that gives a bool, an int or a string has an instruction. The
-// instruction tries the function's specialized form first, if it has one.
+// (Code.Machine), only a function that gives a bool, an int or a string has an instruction. For
+// any other, library returns nil, and the machine evaluates the expression.
+//
+// Some functions have a cheaper form for calls whose arguments after the first are constants
+// (Specialize). The instruction tries that form first.
 func (c *compiler) library(bound *function.Call, operands []*Register) *Register {
 	if c.Machine && !slices.Contains([]function.Result{function.Bool, function.Int, function.String}, bound.Result) {
 		return nil
@@ -30,12 +33,14 @@ func (c *compiler) library(bound *function.Call, operands []*Register) *Register
 		}
 		return bound.Apply(args)
 	}
-	if c.general != nil {
+	if c.general != nil { // the general path is being compiled
 		return c.define(apply)
 	}
 
 	name := "weir." + bound.Name
-	if slices.Contains(operands, c.Constant(row.Value{})) { // nil may stand for a secret
+	// Calls with the same name and operands share a register. A secret argument appears here as a
+	// constant null, so calls with different secrets would look equal. The name "" prevents sharing.
+	if slices.Contains(operands, c.Constant(row.Value{})) {
 		name = ""
 	}
 	return c.Emit(name, func(out *Register) Instruction {
@@ -84,7 +89,8 @@ func (c *compiler) builtin(fn string, argument scalar.Node) *Register {
 }
 
 // toInt is expr's int(v). It truncates a float only if that is safely within the range of an int,
-// and has no source text (see row.Value.HasLiteral).
+// and does not keep the text that it was read from (HasLiteral). Such a text may have more digits than
+// the float, and the general path converts it exactly.
 func toInt(out *Register, v row.Value) bool {
 	switch {
 	case v.Kind() == row.IsInt:

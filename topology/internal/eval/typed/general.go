@@ -12,8 +12,8 @@ import (
 // General evaluates an expression for any record, also one on which the fast path has given up.
 //
 // It is compiled from the same tree, but without optimizations. Its instructions share no register,
-// read a column only when they reach it, and call the definitions that handle all values. So if an
-// instruction fails, its error is that of the expression.
+// read a column only when they reach it, and call the implementations of functions and operators
+// that handle all values (Code.General). So if an instruction fails, its error is that of the expression.
 type General struct {
 	// read is the argument of NewGeneral. err is the error of the instruction that ran last.
 	read   func(scalar.Column) Getter
@@ -25,8 +25,8 @@ type General struct {
 // Getter computes one value for the current record.
 type Getter = func() (row.Value, error)
 
-// NewGeneral compiles code, in which Machine and Foreign must not be set. read provides the first
-// name of a column's path.
+// NewGeneral compiles code, in which Machine and Foreign must not be set. read returns the Getter
+// for the first name of a path, such as order in order.id. The General finds the members itself.
 func NewGeneral(code *Code, read func(scalar.Column) Getter) *General {
 	g := &General{read: read}
 	c := compiler{Builder: new(Builder), Code: code, general: g}
@@ -64,7 +64,8 @@ func (c *compiler) defineRead(get Getter) *Register {
 	return c.define(func() (row.Value, error) { return x.Value.Rounded() })
 }
 
-// defineWithin compiles x in least..most, which reports the errors of all three operands.
+// defineWithin compiles the range test "x in least..most". It evaluates all three operands even if
+// one fails, and reports all their errors.
 func (c *compiler) defineWithin(operands [3]scalar.Node) *Register {
 	var parts [3]*General
 	for i, n := range operands {
@@ -103,7 +104,7 @@ func (c *compiler) condition(n scalar.Node) *Register {
 	})
 }
 
-// memberOf is the general definition of a member with a constant name.
+// memberOf returns the member of object that step names, as a General reads a.b or a?.b.
 func memberOf(object row.Value, step scalar.Step) (row.Value, error) {
 	if step.Optional && object.IsNull() {
 		return object, nil

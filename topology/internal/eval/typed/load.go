@@ -8,8 +8,9 @@ import (
 )
 
 // Expressions read the fields of a record from registers. An instruction for each field would be
-// slow, so one instruction fills the registers of all fields that a block reads. This file collects
-// those fields, and loads them from a JSON object whose members have been located.
+// slow, so one instruction fills the registers of all fields that a Block (a list of instructions)
+// reads. This file collects those fields, and loads them from a JSON object whose members have been
+// located.
 
 // Load copies one field of a record into a register.
 type Load struct {
@@ -25,9 +26,10 @@ type Load struct {
 // Loads are the fields that one instruction reads.
 type Loads []Load
 
-// Load returns the register of a field, which all readers with the same name share. A block reads
-// all its fields of one source with one instruction, which build returns. source must be
-// comparable.
+// Load returns the register of a field. Calls with the same name share a register, unless the name
+// is empty. source is any comparable value that identifies the record which has the field. A block
+// reads all its fields of one source with one instruction. Load calls build for that instruction at
+// the first field, and adds the later fields to the Loads that build was given.
 func (b *Builder) Load(name string, l Load, source any, build func(*Loads) Instruction) *Register {
 	if r := b.known[name]; r != nil && name != "" {
 		return r
@@ -44,7 +46,8 @@ func (b *Builder) Load(name string, l Load, source any, build func(*Loads) Instr
 	return b.remember(name, l.out)
 }
 
-// Nulls loads the fields of an absent record, and returns true.
+// Nulls sets all the fields to null, for an expression that is evaluated without a record. It returns
+// true, so that an instruction can return its result.
 func (ls Loads) Nulls() bool {
 	for _, l := range ls {
 		l.out.Value, l.out.JSON = row.Value{}, nil
@@ -53,8 +56,8 @@ func (ls Loads) Nulls() bool {
 }
 
 // Members loads the members of a valid document, and reports whether each has its type. The cases
-// handle a number of a few digits and a plain string directly, and decode handles the rest. For a
-// Lazy register, the digits stay unparsed.
+// handle a number of a few digits and a plain string directly, and decode handles the rest. If
+// Register.Lazy is set, the reader accepts a number as text, so its digits are not parsed.
 func (ls Loads) Members(document []byte, spans []lazyjson.Span) bool {
 	for i := range ls {
 		l := &ls[i]

@@ -15,8 +15,8 @@ import (
 // the same bytes.
 
 // list compiles a list that is the result of an expression, such as a key of several fields. The
-// instruction gives up on a float. The list is not marked as Canonical if it has a decimal, whose
-// trailing zeros that form would drop, or a string with an escape sequence.
+// instruction leaves a list with a float to the general path. The list is not marked as Canonical if
+// it has a decimal, whose trailing zeros that form would drop, or a string with an escape sequence.
 func (c *compiler) list(elements []*Register) *Register {
 	return c.Emit("list", func(out *Register) Instruction {
 		return SimpleList(out, elements, func() bool {
@@ -93,12 +93,12 @@ func isSimple(text []byte) bool {
 	return found == 0
 }
 
-// ShortText is the most bytes that AppendShort copies without a call.
+// ShortText is the most bytes that AppendShort copies with one fixed-size move, which is faster
+// than append's call of memmove.
 const ShortText = 16
 
 // AppendShort appends text to dst. If text is short and both slices have the capacity, it copies
-// exactly ShortText bytes, which needs no call. It may thus read the spare capacity of text, and
-// overwrite that of dst.
+// exactly ShortText bytes. It may thus read the spare capacity of text, and overwrite that of dst.
 func AppendShort(dst, text []byte) []byte {
 	n := len(dst)
 	if len(text) > ShortText || cap(text) < ShortText || cap(dst)-n < ShortText {
@@ -141,7 +141,8 @@ func appendString(dst, text []byte) []byte {
 	return append(append(dst, text[start:]...), '"')
 }
 
-// mayHaveMarkup reports false only for a text without <, > and &. A short text is not worth a search.
+// mayHaveMarkup reports false only for a text without <, > and &. It reports true for any short
+// text, because the caller's loop over its bytes is cheaper than the three searches.
 func mayHaveMarkup(text []byte) bool {
 	return len(text) <= 16 || HasMarkup(text)
 }

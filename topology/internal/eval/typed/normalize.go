@@ -11,8 +11,8 @@ import (
 type Normalizer struct{ marshaller marshaller }
 
 // Append appends the valid JSON text raw with sorted members, without space, and with <, > and &
-// escaped. If the marshaller gives up, as on a duplicate name, Append decodes the text into Go
-// values and encodes those.
+// escaped. It first tries the marshaller, which rewrites the text directly. If that fails, as for
+// an object with a duplicate name, Append decodes the text into Go values and encodes those.
 func (n *Normalizer) Append(dst, raw []byte) ([]byte, error) {
 	if text, err := n.marshaller.value(dst, raw); err == nil {
 		return text, nil
@@ -28,7 +28,8 @@ func (n *Normalizer) Append(dst, raw []byte) ([]byte, error) {
 	return v.AppendJSON(dst)
 }
 
-// HasMarkup reports whether text has one of the characters that only the machine escapes.
+// HasMarkup reports whether text has <, > or &. JSON needs no escape for them, but the machine's
+// results have one, so Normalizer would change such a text.
 func HasMarkup(text []byte) bool {
 	return bytes.IndexByte(text, '&') >= 0 || bytes.IndexByte(text, '<') >= 0 || bytes.IndexByte(text, '>') >= 0
 }

@@ -6,7 +6,8 @@ import (
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 )
 
-// Object locates the members of a JSON text in one pass, for all expressions that select one.
+// Object locates the members of a JSON text in one pass, for all expressions that read a member of
+// that text.
 type Object struct {
 	finder *lazyjson.Finder
 	spans  []lazyjson.Span

@@ -34,7 +34,7 @@ type binary struct {
 // constant operands, it computes the result now, unless that fails. Comparisons and +, -, * and %
 // get faster instructions for the common kinds.
 func (c *compiler) operation(fn string, general Operation, x, y *Register) *Register {
-	if c.general != nil {
+	if c.general != nil { // compiling a General, which gets no optimizations
 		return c.define(func() (row.Value, error) { return general(x.Value, y.Value) })
 	}
 	if x != nil && y != nil && x.constant && y.constant {
@@ -115,8 +115,8 @@ func (o *binary) compare() bool {
 	return true
 }
 
-// oneIf returns 1 for true and 0 for false. The Go compiler needs no branch for it, which the
-// values of records would make unpredictable.
+// oneIf returns 1 for true and 0 for false. The Go compiler translates it without a branch. A
+// branch on the values of records would often be mispredicted.
 func oneIf(b bool) int {
 	if b {
 		return 1
@@ -140,9 +140,13 @@ func (o *binary) calculate() bool {
 	return out.SetSmall(x, ok) || o.apply()
 }
 
-// among compiles x in least..most, and x in a short list of string and int literals. The virtual
-// machine of the library expr has a set for a long list of strings. So among returns nil for a list
-// of more than maxElements, as it does for any other set. A General only ever has the range.
+// among compiles "value in set", where set is a range (least..most) or a list of string and int
+// literals. It returns nil for any other set, which leaves the expression to the machine. It also
+// does so for a list of more than maxElements: the instruction searches the list one by one, whereas
+// the machine uses a hash set for a long list of strings.
+//
+// When compiling a General, set is always a range, because package expression gives every other use
+// of "in" to the machine; see isSimple there.
 func (c *compiler) among(value, set scalar.Node) *Register {
 	ends, isRange := callOf(set, "..")
 	if c.general != nil {

@@ -6,7 +6,8 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// This file moves the usual values between registers and rows. row.Schema handles the other kinds.
+// This file copies values between registers and encoded rows. It has fast code for the common cases,
+// such as ints and strings, and leaves the others to row.Schema.
 
 // Columns loads the columns of a row. It reports false for a tombstone and for a corrupt row. A row
 // has a slot of eight bytes for each column, and a tail with the texts; see package rowlayout.
@@ -36,8 +37,8 @@ func (ls Loads) Columns(schema *row.Schema, value []byte) bool {
 }
 
 // Row encodes the values of the registers as a row in the memory of b. It returns nil if a value
-// needs a conversion for its column, or is a float with its source text. The caller must then use
-// row.Schema.Append. It also returns nil for a row without columns.
+// needs a conversion for its column, or is a float that keeps the JSON text it was read from. The
+// caller must then use row.Schema.Append. Row also returns nil for a row without columns.
 func Row(b *record.Batch, schema *row.Schema, values []*Register) []byte {
 	columns, size := schema.Columns[:len(values)], schema.FixedSize()
 	for i, x := range values {

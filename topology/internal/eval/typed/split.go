@@ -11,15 +11,16 @@ import (
 // maxParts limits the parts that a Parts finds.
 const maxParts = 32
 
-// Parts locates the first parts of a text in one pass, for all expressions that select one. The
-// parts are the texts between separators, as in split(path, "/")[2].
+// Parts locates the first parts of a text in one pass, for all expressions that read one of them.
+// The parts are the texts between separators, as in split(path, "/")[2].
 type Parts struct {
 	text *Register
 	// Part i begins at starts[i], and ends one byte before starts[i+1]. wanted is the number of
 	// parts that the expressions need, and found is how many of those the current text has.
 	starts        [maxParts + 1]int
 	wanted, found int
-	// plain is true if the parts that were found are known to need no escape sequence.
+	// plain is true if the parts that were found are known to need no escape sequence in a JSON
+	// string, so that they can be written without a further check.
 	plain bool
 }
 
@@ -61,7 +62,9 @@ func (p *Parts) find(separator byte) {
 			p.starts[n] = at + 1
 		}
 	}
-	const vector = 32 // IsPlain is faster for a text of this length
+	// Only the found parts must be plain. But IsPlain is faster for at least 32 bytes than for fewer,
+	// so the check includes further bytes to reach that length.
+	const vector = 32
 	checked := text[:min(len(text), max(p.starts[n]-1, vector))]
 	p.found, p.plain = n, p.text.Value.Kind() == row.IsString && len(text) > 0 && lazyjson.IsPlain(checked)
 }

@@ -10,17 +10,17 @@ import (
 
 // Edit compares the stored fields of an aggregate with those of a new pipeline.
 type Edit struct {
-	// Where names the stored groups, as in "in the open windows".
+	// Where is the phrase with which warnings refer to the stored groups, such as "in the open
+	// windows".
 	Where string
-	// Fate tells whether a new field, its second argument, can continue the accumulator of a stored
-	// field, its first. It returns verb.Kept, verb.Incompatible, or verb.Migrated if the restore
-	// must check the values.
+	// Fate tells whether the new field "is" can continue the accumulator of the stored field "was".
+	// It returns verb.Kept, verb.Incompatible, or verb.Migrated if the restore must check the values.
 	Fate func(was, is Field) verb.Fate
 }
 
 // Compare takes the stored fields and the new ones. sources has, for each new field, the index of
 // the stored field that it continues, or -1 if it has no match or is incompatible with it. changes
-// has the lines for the plan about the fields that are new, changed or dropped.
+// describes the fields that are new, changed or dropped, for the output of weir plan.
 func (e Edit) Compare(before, now Fields) (sources []int, changes []verb.FieldChange) {
 	matches := now.Match(before)
 	sources = slices.Clone(matches)

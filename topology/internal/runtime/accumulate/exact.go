@@ -55,7 +55,7 @@ func (x *exact) append(dst []byte) []byte {
 	return dst
 }
 
-// set sets x to a decimal, an int or the float of any other number.
+// set sets x to v. A number that is neither an int nor a decimal is converted to a float first.
 func (x *exact) set(v row.Value) {
 	x.exponent = 0
 	switch v.Kind() {
@@ -70,8 +70,8 @@ func (x *exact) set(v row.Value) {
 	}
 }
 
-// setDecimal sets x from the text of a decimal, such as -12.50. narrowDecimal gives the right
-// exponent even if the digits are too many for it.
+// setDecimal sets x from the text of a decimal, such as -12.50. narrowDecimal parses the digits into
+// one word, short.low. If they may not fit, it still gives the right exponent, and big.Int parses them.
 func (x *exact) setDecimal(plain []byte) {
 	short, ok := narrowDecimal(plain)
 	x.exponent = short.exponent

@@ -6,8 +6,8 @@ import (
 )
 
 // histogram is a list of bins in ascending order of their keys. A bin is a signed key (4 bytes) and
-// a count (8 bytes) that is not zero. A percentile counts its values by their size in one, and a
-// sum of decimals counts them by their scale.
+// a count (8 bytes) that is not zero. In the histogram of a percentile, a key stands for a range
+// of values (see Bin). In that of a sum of decimals, a key is a scale.
 type histogram []byte
 
 const keySize, binSize = 4, 12

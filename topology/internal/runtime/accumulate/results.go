@@ -28,7 +28,8 @@ type result struct {
 }
 
 // Compile compiles a mapping from names to aggregates. It omits the entries that have an error.
-// Formulas may read the leading columns, which precede the fields in each row.
+// leading are the columns that precede the fields in each row, such as the bounds of a window.
+// Formulas may read them.
 func Compile(c *verb.Compiler, aggregates verb.Arg, leading ...verb.Column) (Columns, Results) {
 	var results Results
 	for _, arg := range aggregates.Items {
@@ -49,8 +50,8 @@ func isAggregate(site expression.CallSite) bool {
 }
 
 // compileResult compiles one field, and reports false after an error. A text that is exactly one
-// call becomes a Column. So does a text without a call, for which compileColumn words the error.
-// Any other text is a formula.
+// call becomes a Column. A text without a call is also passed to compileColumn, which reports the
+// error. Any other text is a formula.
 func compileResult(c *verb.Compiler, arg verb.Arg, leading []verb.Column) (result, bool) {
 	r, sites := result{name: arg.Name}, expression.FindCalls(arg.Text, isAggregate)
 	if len(sites) == 0 || arg.Text[sites[0].Start:sites[0].End] == strings.TrimSpace(arg.Text) {
@@ -107,8 +108,9 @@ func (c Column) sameCall(d Column) bool {
 }
 
 // accumulators returns the columns in the order of the fields. The calls of a formula are sorted,
-// so that rearranging the formula moves no accumulator. A call that another column computes gets
-// none of its own. A name that is taken gets apostrophes until it is unique.
+// so that rearranging the formula does not change the layout of the stored state. A call that
+// another column computes gets no column of its own. A name that is taken gets apostrophes until it
+// is unique.
 func (rs Results) accumulators() (columns Columns) {
 	var plain Columns
 	taken := map[string]bool{}
@@ -162,7 +164,8 @@ func (cs Columns) names() (names []string) {
 	return names
 }
 
-// HasFormulas reports whether a field is a formula. A row can then fail after its record was added.
+// HasFormulas reports whether a field is a formula. A formula is evaluated after the record was
+// added to the accumulators, so a record for which it fails has already changed the state.
 func (rs Results) HasFormulas() bool {
 	return slices.ContainsFunc(rs, func(r result) bool { return r.formula != nil })
 }
@@ -224,11 +227,11 @@ func (rs Results) NotInKeys() (list []verb.Expression) {
 	return list
 }
 
-// nestedCall returns an aggregate inside the argument of another, or "". Some aggregates share
-// their names with functions of lists, so sum(sum(prices)) is not nested if prices may be a list.
-// An argument that compiles as an ordinary expression has no aggregate. Otherwise a call counts as
-// one if it cannot be a function of a list: by its name, or because its own argument is missing or
-// has a type other than any.
+// nestedCall returns an aggregate inside the argument of another, or "". The caller reports that as
+// an error. Some aggregates share their names with functions of lists, so sum(sum(prices)) is not
+// nested if prices may be a list. An argument that compiles as an ordinary expression has no
+// aggregate. Otherwise an inner call is an aggregate if no function of lists has its name, if it has
+// no argument, or if its argument cannot be a list. Only a value of type row.Any can be a list.
 func nestedCall(c *verb.Compiler, argument string) string {
 	sites, scope := expression.FindCalls(argument, isAggregate), expression.NewScope(c.In)
 	if len(sites) == 0 {

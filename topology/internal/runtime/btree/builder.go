@@ -25,8 +25,8 @@ func NewBuilder(emit func(group record.KeyGroup, key, value []byte) error) *Buil
 	return &Builder{emit: emit}
 }
 
-// Add adds e to the tree that Tree.SelectKey selects for a record key without a name. The entries of a
-// tree must come together and in ascending order. Their memory must stay valid.
+// Add adds e to the tree of a record key. Tree.SelectKey finds that tree later if it is given an empty
+// name. The entries of a tree must come together and in ascending order. Their memory must stay valid.
 func (b *Builder) Add(group record.KeyGroup, recordKey []byte, e Entry) error {
 	if len(b.levels) == 0 || !bytes.Equal(recordKey, b.recordKey) {
 		if err := b.Finish(); err != nil {

@@ -51,8 +51,8 @@ func (t *Tree) before(depth int, id uint64, key []byte) (e Entry, found bool, er
 		return e, false, nil
 	}
 
-	// The child that may hold key can have no smaller key. The result is then in the child before
-	// it.
+	// The child to which key belongs may have no key below it. The result is then in the previous
+	// child.
 	for i := n.child(key); i >= 0 && !found && err == nil; i-- {
 		e, found, err = t.before(depth+1, n.childID(i), key)
 	}

@@ -28,7 +28,8 @@ func (x Extent) lastLimit() int { return firstSegmentBytes << min(x.End-x.First-
 // never splits a segment. All errors are marked by step.Fatal.
 type Log struct {
 	nodes *Tree
-	// unread are the segments that Next has not opened. It continues at the position at of open.
+	// unread are the segments that Next has not opened yet. open is the segment that it is reading, and
+	// at is the position of the next entry there.
 	unread Extent
 	open   page
 	at     int
@@ -67,11 +68,11 @@ func (l *Log) Append(x *Extent, e Entry) error {
 			return t.splice(&p, end, end, t.buf)
 		}
 	}
-	// A table keeps the memory of a value that shrinks. A segment that starts at its full size is
-	// therefore not copied while it fills.
 	x.End++
-	// Only a log that has outgrown its first segment reserves memory, and only if the new segment
-	// has room for a second entry of this size. t.buf still holds the encoded e in that case.
+	// A table keeps the memory of a value that shrinks. Storing blank padding first thus reserves the
+	// segment's full size, and it is not copied while it fills. That pays only if the log has outgrown
+	// its first segment, the table can append in place (splicer), and the segment has room for a second
+	// entry of this size. t.buf still holds the encoded e in that case.
 	if x.End-x.First > 1 && t.splicer != nil && 2*len(t.buf) < x.lastLimit() {
 		if err := t.table.Put(t.group, t.keyOf(x.End-1), l.blank[:x.lastLimit()]); err != nil {
 			return step.Fatal(err)
@@ -80,8 +81,9 @@ func (l *Log) Append(x *Extent, e Entry) error {
 	return t.store(x.End-1, false, []Entry{e})
 }
 
-// Trim removes the keys below to from the first segment of a log that is not empty. It returns their
-// number and the first key that the log has left, or nil. That key is valid until the next call.
+// Trim removes entries from the first segment of a log, which must not be empty. The parameter to is
+// the lowest key to keep. Trim returns the number of removed entries, and the first key that the log
+// has left, or nil. That key is valid until the next call.
 func (l *Log) Trim(x *Extent, to []byte) (removed uint64, first []byte, err error) {
 	var p page
 	if err := l.view(&p, x.First); err != nil {

@@ -8,7 +8,7 @@ import (
 
 // Move empties the tree called from into the tree called to, one leaf at a time. Both belong to
 // recordKey. An entry whose key the target has already is dropped. Move returns the number of the
-// other entries. A tree must be selected again afterwards.
+// other entries. It changes which tree t has selected, so call SelectKey before using t again.
 func (t *Tree) Move(group record.KeyGroup, recordKey, from, to []byte) (added int, err error) {
 	return t.MoveFunc(group, recordKey, from, to, func(Entry) error { return nil })
 }
@@ -35,7 +35,10 @@ func (t *Tree) MoveFunc(
 }
 
 // absentOf returns copies of the sorted entries whose keys the tree lacks, and calls present for the
-// others. The keys of one leaf share a search. It decodes no node, so entries may be a result of TakeFirst.
+// others. The keys of one leaf share a search.
+//
+// entries may be a result of TakeFirst, which the next decoding of a node would overwrite. That is
+// safe, because absentOf reads only pages, and decodes no node.
 func (t *Tree) absentOf(entries []Entry, present func(Entry) error) (absent []Entry, err error) {
 	keys := make([][]byte, len(entries))
 	for i, e := range entries {

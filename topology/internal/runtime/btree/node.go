@@ -23,7 +23,7 @@ const (
 	innerNode
 )
 
-// node is a decoded node. Its entries refer to bytes, or to the memory of the caller.
+// node is a decoded node. Its entries point into the field bytes, or into the memory of the caller.
 type node struct {
 	// inner is false for a leaf.
 	inner bool
@@ -61,7 +61,7 @@ func AppendTerminated(dst, text []byte) []byte {
 	return append(dst, 0, 0)
 }
 
-// Unescaped returns the text in a result of AppendTerminated that lacks its last two bytes.
+// Unescaped reverses AppendTerminated. The caller must have removed the final 0 0 from text.
 func Unescaped(text []byte) []byte { return bytes.ReplaceAll(text, []byte{0, 1}, []byte{0}) }
 
 func appendNode(dst []byte, inner bool, next uint64, entries []Entry) []byte {
@@ -102,9 +102,10 @@ var (
 	smallPages = limits{leaf: 96, inner: 512}
 )
 
-// scattered returns the limits for a leaf in which a single entry is put. Such changes are
-// spread over the tree, so each costs a checkpoint a whole leaf. The leaf has room for eight such
-// entries.
+// scattered returns the limits for a put of one entry at a time. Such puts are usually spread over
+// the tree, so each makes the next checkpoint store another whole leaf. The leaves are therefore kept
+// small: they have room for eight such entries, but for at least a quarter of pageBytes and at most
+// pageBytes.
 func scattered(key, value []byte) limits {
 	return limits{leaf: min(max(8*(len(key)+len(value)), pageBytes/4), pageBytes), inner: pageBytes}
 }

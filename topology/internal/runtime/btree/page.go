@@ -11,8 +11,8 @@ import (
 // The lengths in a page are uvarints. A first byte below 0x80 is thus a whole length, called a
 // short length here. The fast paths in this file rely on that.
 
-// page is a stored node that is read without decoding it. A position is an index of bytes at which an
-// entry begins, or the length of bytes.
+// page is a stored node that is read without decoding it. A position is an index into the field
+// bytes at which an entry begins, or the length of that field. A parameter called at is a position.
 type page struct {
 	bytes []byte
 	// start is the position of the first entry.
@@ -54,9 +54,10 @@ func (p *page) entry(at int) (key, value []byte, next int) {
 	return key, value, len(p.bytes) - len(rest)
 }
 
-// uniformSize returns the stored size of each of the seekStride entries from the position at on. It
-// returns 0 unless they all have the same short key length and the same short value length. It is
-// faster than walking the entries, because the processor can load all the lengths in parallel.
+// uniformSize looks at the seekStride entries that begin at a position. If they all have the same
+// short key length and the same short value length, it returns the stored size of one entry, and
+// otherwise 0. It is faster than walking the entries, because the processor can load all the
+// lengths in parallel.
 func (p *page) uniformSize(at int) int {
 	b := p.bytes[at:]
 	if len(b) == 0 || int(b[0])+1 >= len(b) {
@@ -98,15 +99,17 @@ func (p *page) skip(at int) int {
 	return min(at, len(b))
 }
 
-// headBytes is the length of the head of a key. In most trees, the head is a time or a number.
+// The head of a key is its first headBytes bytes, which can be compared as one integer. In most
+// trees, the head is a time or a number.
 const headBytes = 8
 
-// passHeads is a fast start for seek. From the position at on, it skips the entries whose heads are
+// passHeads is a fast start for seek. Starting at a position, it skips the entries whose heads are
 // below that of key. stop is the position of the first entry that it has not skipped. before is the
 // position of the last skipped one, or 0.
 //
-// It stops early at a key of another length than the first, and at a large or corrupt value. With a
-// fixed length of keys, each step waits for only one load from memory.
+// It stops early at a key of another length than the first, and at a large or corrupt value. Because
+// the length of the keys is fixed, finding the next entry takes only one load from memory, that of
+// the value's length.
 func (p *page) passHeads(at int, key []byte) (before, stop int) {
 	b := p.bytes
 	// Both key and the first stored key must have a whole head, and the stored length must be
@@ -135,8 +138,8 @@ func (p *page) passHeads(at int, key []byte) (before, stop int) {
 // seekStride is the number of entries that seek passes with one comparison.
 const seekStride = 8
 
-// seek returns the position of the first entry from at on whose key is not below key. before is the
-// position of the entry in front of that one, or 0 if seek has passed none.
+// seek searches forward from a position, and returns the position of the first entry whose key is not
+// below key. before is the position of the entry in front of that one, or 0 if seek has passed none.
 func (p *page) seek(at int, key []byte) (before, found int) {
 	before, at = p.passHeads(at, key)
 	// Advance by seekStride entries while the keys are below key, and then by single entries.
@@ -156,7 +159,7 @@ func (p *page) seek(at int, key []byte) (before, found int) {
 	return before, at
 }
 
-// find searches for key from the position at on, and returns the range [from, to) of its entry.
+// find searches forward from a position for key, and returns the range [from, to) of its entry.
 // Without such an entry, the range is empty, and lies where the entry belongs. before is the
 // position of the entry in front, or 0 if find has passed none.
 func (p *page) find(at int, key []byte) (before, from, to int) {

@@ -15,12 +15,13 @@ import (
 const (
 	// shownBytes is the size at which a shown leaf ends. No stored leaf of several entries is larger.
 	shownBytes = shortBytes
-	// sortedBytes limits the entries that are sorted together. A larger tree is shown in several runs.
+	// sortedBytes limits the memory for the entries that are sorted together. A larger tree is shown in
+	// several parts, each of which is sorted only in itself.
 	sortedBytes = 16 << 20
 )
 
 // Shown returns the function that lists the entries which "weir state" shows for a table of trees
-// and logs; see ShowLeaves.
+// and logs (type Log); see ShowLeaves.
 func Shown(table string) func(verb.Scan, func(verb.Entry) error) error {
 	return func(stored verb.Scan, visit func(verb.Entry) error) error {
 		return ShowLeaves(func(add func(verb.Entry) error) error { return stored(table, add) }, visit)
@@ -28,8 +29,11 @@ func Shown(table string) func(verb.Scan, func(verb.Entry) error) error {
 }
 
 // ShowLeaves visits the entries of each tree in ascending order, as leaves that do not depend on
-// where the stored ones were split. Each has the key of the root. nodes scans a table with
-// verb.CompositeKeys. A value that is no node is visited unchanged, so that its reader reports it.
+// where the stored ones were split. Each such leaf has the key of the tree's root.
+//
+// The function nodes passes all entries of a state table to add. Their keys must consist of a record
+// key and a suffix (verb.CompositeKeys). A value that is no node is visited unchanged, so that the
+// code that renders it reports the damage.
 func ShowLeaves(nodes func(add func(verb.Entry) error) error, visit func(verb.Entry) error) error {
 	m := leafMerger{visit: visit}
 	if err := nodes(m.add); err != nil {

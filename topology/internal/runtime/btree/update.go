@@ -30,7 +30,8 @@ func (t *Tree) updateLeaf(keys [][]byte, first int, f Updater) (next int, err er
 		return 0, err
 	}
 
-	// t.buf replaces the entries between start and end.
+	// t.buf collects the new bytes for the range from start to end of the page, so that one splice
+	// stores all updates.
 	_, start := p.seek(p.start, keys[first])
 	end := start
 	t.buf = t.buf[:0]
@@ -43,6 +44,7 @@ func (t *Tree) updateLeaf(keys [][]byte, first int, f Updater) (next int, err er
 
 		// others is the size of the leaf's other entries, with the updates so far. If there are
 		// none, or if the new value overfills the leaf, the key needs the general Put or Delete.
+		// scattered gives the size limit that Put would apply to the leaf.
 		others := len(p.bytes) - p.start - (end - start) + len(t.buf) - (to - from)
 		if others == 0 || value != nil && others+len(keys[i])+len(value) > scattered(keys[i], value).leaf {
 			if err := t.spliceUpdates(&p, start, end); err != nil {
@@ -80,7 +82,8 @@ func (t *Tree) descendWith(p *page, keys [][]byte) (count int, err error) {
 	}
 }
 
-// lookUp returns the value of key, or nil, and the range of its entry in the page.
+// lookUp returns the value of key, or nil, and the range of its entry in the page. The search begins
+// at the position at. For a missing key, the range is empty, and lies where its entry would go.
 func (p *page) lookUp(at int, key []byte) (value []byte, from, to int) {
 	_, from, to = p.find(at, key)
 	if from < to {

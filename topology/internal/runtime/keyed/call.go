@@ -24,10 +24,11 @@ type Call struct {
 	// cause is the record of the call, and nil for a timer.
 	cause *record.Record
 	// order is the order of the item (stored.go) if the call comes from the queue: its class,
-	// followed by the origin of a record or the tag of a timer. It is nil if the record itself
-	// tells its origin.
+	// followed by the origin of a record or the tag of a timer. If it is nil, Origin takes the
+	// origin from the fields of cause.
 	order []byte
-	// setBy is the due time and the origin of the record, if SetRecordTimer has caused the call.
+	// setBy is set for a timer from SetRecordTimer. It has the due time and the origin of the
+	// record that set the timer.
 	setBy []byte
 	// emitted counts the results of the record or timer, those before a Resume included.
 	emitted uint32
@@ -38,9 +39,10 @@ type Call struct {
 	due int64
 	// inOrder is true if the operator takes the record in the order of time.
 	inOrder bool
-	// released is true if the record was moved to the head of the queue, and has left it while
-	// Front.Settled was behind Front.Released. Earlier records may then still come, so Elapsed does
-	// not go beyond Front.Settled.
+	// released is true if the record has stopped waiting although earlier records may still come:
+	// it left from the head of the queue while Front.Settled was behind Front.Released. One of
+	// those records could renew the key's TTL, so Elapsed, by which a key expires, does not go
+	// beyond Front.Settled.
 	released bool
 }
 
@@ -91,8 +93,9 @@ func (c *Call) Ended() (greatest int64, ended bool) {
 // Pass emits the record of the call with another value, and with its own due time.
 func (c *Call) Pass(value []byte) { c.emit(c.cause, value, c.cause.Timestamp, c.cause.Due()) }
 
-// emit adds a result that has its other fields from like. It sets the fields one by one, because a
-// copy of a whole record stalls the processor if a field has just been written.
+// emit adds a result that has its other fields from like. It sets the fields one by one, which is
+// faster: copying a whole record just after writing one of its fields makes the CPU wait for that
+// write.
 func (c *Call) emit(like *record.Record, value []byte, timestamp, due int64) {
 	o := c.op
 	stamp := c.stamp(timestamp, c.resultDue(due))
@@ -110,14 +113,17 @@ func (c *Call) emit(like *record.Record, value []byte, timestamp, due int64) {
 	r.Written, r.Dated = like.Written, like.Dated
 }
 
-// SetTimer asks for a call of Handler.Timer once the watermark is beyond at. That call follows the
-// records that are due at at, and timers of the same time fire in the order of their tags. Setting a
-// timer again has no effect. A timer cannot be removed, so the handler checks its state when it fires.
-// In an operator that is not Ordered, a timer at record.Beginning fires as soon as possible.
+// SetTimer asks for a call of Handler.Timer once the watermark has passed the given time. That call
+// follows the records that are due at that time, and timers of the same time fire in the order of
+// their tags. Setting a timer again has no effect. A timer cannot be removed, so the handler checks
+// its state when it fires. In an operator that is not Ordered, a timer at record.Beginning fires as
+// soon as possible.
 func (c *Call) SetTimer(at int64, tag []byte) error { return c.setTimer(at, tag, nil) }
 
 // SetRecordTimer sets a timer that emits a result for the record of the call. That result keeps the
-// origin of the record. The tags of a key must sort as its records do.
+// origin of the record. Timers of one key and time fire in the order of their tags, so the caller
+// must choose tags that sort in the same order as the records. If the plan needs no origins
+// (ctx.Stamps is false), this is a plain SetTimer.
 func (c *Call) SetRecordTimer(at int64, tag []byte) error {
 	o := c.op
 	if !o.ctx.Stamps {
@@ -152,13 +158,15 @@ func (c *Call) Full() bool { return c.op.outBytes >= partBytes || len(c.op.out) 
 
 // Resume asks for the same call again with a Cursor, which must not be empty. A checkpoint may be
 // taken in between. It requires an event-time timer, or a record with Options.Ordered or
-// Options.Arrival. With these options, no other call for the key comes first.
+// Options.Arrival. With these options, the handler gets no other call for the key until it is
+// resumed.
 func (c *Call) Resume(cursor []byte) { c.resume = append(c.resume[:0], cursor...) }
 
 // LastOfStep reports whether no further record of the key has the same due time. "Step" here means
 // the records of one key and due time. The result is always true in an operator that is not
 // Ordered.
 func (c *Call) LastOfStep() (bool, error) {
+	// A record of an input that is already sorted can skip the queue, so the queue cannot tell.
 	if c.op.bypass.active {
 		return c.op.bypass.lastOfStep, nil
 	}

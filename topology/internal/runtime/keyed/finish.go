@@ -6,15 +6,18 @@ import "github.com/weirstream/weir/record"
 // calls Defer for each record, does the work in Finish, and calls ReturnTo before it emits the
 // results of a record.
 
-// Finisher is a Handler that leaves work until the end of a batch, to do it once for each key.
+// Finisher is a Handler that leaves work until the end of a batch, to do it once for each key. The
+// Operator tests its handler for this interface. Without it, Call.Defer always reports false.
 type Finisher interface {
-	// Finish does that work. No barrier, timer or buffered record comes first. An error ends the attempt.
+	// Finish does that work. The Operator calls it before it handles any barrier, timer or queued
+	// record. An error ends the attempt.
 	Finish(c *Call) error
 }
 
 // Defer reports whether the record of the call stays valid until a call of Finisher.Finish. If not,
-// the handler must do the work at once. bytes estimates the memory that the deferred work and its
-// results take. It counts towards the size of the current part, so that the part ends in time.
+// as in an Ordered operator, the handler must do the work at once. bytes estimates the memory that
+// the deferred work and its results take. It counts towards the size of the current part, so that
+// the part ends in time.
 func (c *Call) Defer(bytes int) bool {
 	if c.op.defers {
 		c.op.outBytes += bytes

@@ -35,9 +35,10 @@ func (c *Call) ForTimer(key []byte, group record.KeyGroup, at int64, name string
 	c.setBy = nil
 }
 
-// Detach prepares r, which is the record of the call or a copy, to be kept beyond the call. The
-// origin of a record from the queue is only in the order of its item, so Detach stores it in the
-// stamp of r. It adds no stamp if r gives the same origin without one.
+// Detach prepares r, which is the record of the call or a copy, to be kept beyond the call. A
+// record that comes from the queue has its origin only in c.order, which does not outlast the call.
+// Detach therefore copies that origin into a stamp of r, unless r gives the same origin without it.
+// Any other record (c.order is nil) needs no preparation.
 func (c *Call) Detach(r *record.Record) {
 	if c.order == nil {
 		return

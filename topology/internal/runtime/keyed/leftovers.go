@@ -33,7 +33,8 @@ func OpenLeftovers(ctx *verb.Context) (*Leftovers, error) {
 	return &Leftovers{q, ctx.Sources}, err
 }
 
-// Remain reports whether there is a record to take.
+// Remain reports whether there is a record to take. A queue that is not ready still has to absorb
+// the records that were moved between key groups, so it counts as having some.
 func (l *Leftovers) Remain() bool { return !l.queue.Ready() || l.queue.Next() != record.EndOfTime }
 
 // Take moves the next records from the state to b, at most limit. Those of a key come in their order.

@@ -12,18 +12,20 @@ import (
 // the result within that call. It needs no stored counter, because it names the cause.
 //
 // The results of one key sort in the order in which they were emitted. That also holds after an
-// upgrade: the origins that earlier releases have stored begin with the key, and no text begins
-// with one of these bytes.
+// upgrade. The origins that earlier releases have stored begin with the key. UTF-8 text never has
+// bytes as high as these, so for a key that is text, the old origins sort before the new ones.
 const (
 	// byRecord is followed by the origin of the record.
 	byRecord byte = 0xfd + iota
-	// byTimer is followed by the key, the time, the class and the tag of the timer.
+	// byTimer is followed by the key and the time of the timer, and by its order (stored.go).
 	byTimer
 	// byRecordTimer is followed by the due time and the origin of the record that called SetRecordTimer.
 	byRecordTimer
 )
 
 // Origin appends the origin of the record of the call. It orders records of the same due time.
+// For a record from the queue, the origin is in c.order, after the first byte. Any other record
+// tells its origin itself.
 func (c *Call) Origin(dst []byte) []byte {
 	if c.order == nil {
 		return c.cause.AppendOrigin(dst, c.op.ctx.Sources)
@@ -33,7 +35,8 @@ func (c *Call) Origin(dst []byte) []byte {
 
 // stamp returns the stamp of the next result, or nil if the result needs none. The stamp has an
 // origin only if the plan asks for that with ctx.Stamps. Otherwise it only carries a due time that
-// a later step cannot tell from the timestamp.
+// a later step cannot tell from the timestamp. With ctx.LendsStamps, no reader keeps a stamp beyond
+// its batch, so the stamp uses the batch's memory.
 func (c *Call) stamp(timestamp, due int64) *record.Stamp {
 	switch o := c.op; {
 	case o.ctx.Stamps && o.ctx.LendsStamps:
@@ -41,9 +44,11 @@ func (c *Call) stamp(timestamp, due int64) *record.Stamp {
 	case o.ctx.Stamps:
 		o.origin = c.appendResultOrigin(o.origin[:0])
 		return o.stamps.New(due, o.origin)
-	case o.ctx.Timed && due > timestamp: // the verb behind an order stage may read the due time
+	// If this operator is the stage that sorts the input of a verb, that verb may read the due time.
+	case o.ctx.Timed && due > timestamp:
 		return o.stamps.New(due, nil)
-	// A TTL here or downstream counts the due time, and a carried result is recognized by it.
+	// A TTL here or downstream is measured in due times. The result of a carried record also needs
+	// its due time, because later steps recognize it by the marker carriedDue.
 	case o.ctx.Pace.TTL > 0 && due != timestamp, due == carriedDue:
 		return o.stamps.New(due, nil)
 	}

@@ -9,9 +9,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/queue"
 )
 
-// ties puts the results of one millisecond back into the order in which their records arrived. The
-// queue orders those records by key, which would reorder even a single partition. A run is the
-// consecutive records that leave the queue with the same time.
+// ties restores the order of arrival among the results of a backlog (backlog.go) that belong to the
+// same millisecond. The queue sorts records of equal time by key, which would reorder even the
+// records of a single partition. In this file, a run is a series of records that leave the queue
+// one after another with the same time.
 type ties struct {
 	// time is that of the current run of records, whose results begin at the index start.
 	time  int64
@@ -36,8 +37,9 @@ func (t *ties) continuesAt(time int64, outBytes int) bool {
 }
 
 // note adds the results out[from:] of an item that has just left the queue to the run. A record
-// with another time finishes the run and starts a new one. Any timer finishes it too, and so does a
-// record at record.Beginning. These belong to no run.
+// with another time finishes the run and starts a new one. A timer finishes the run without
+// starting one. So does a record queued at record.Beginning, which is no real time but a marker for
+// the head of the queue.
 func (t *ties) note(it *queue.Item, out []record.Record, from int) {
 	_, order := it.Parts()
 	ofRecord := isRecord(order) && it.Time != record.Beginning
@@ -51,6 +53,8 @@ func (t *ties) note(it *queue.Item, out []record.Record, from int) {
 	if len(t.results) == 0 {
 		t.time, t.start = it.Time, from
 	}
+	// In a backlog, a record's order begins with one byte for its class, and then its sequence
+	// number.
 	for i := from; i < len(out); i++ {
 		t.results = append(t.results, tiedResult{binary.BigEndian.Uint64(order[1:]), i})
 	}

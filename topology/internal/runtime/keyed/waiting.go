@@ -23,9 +23,9 @@ const (
 // waiting summarizes the records of a backlog that are in the queue. The time of such an item is its place.
 type waiting struct {
 	count int
-	// first is at most the least place.
+	// first is a lower bound: no waiting record has an earlier place.
 	first int64
-	// written has the Kafka timestamps.
+	// written tracks the earliest Kafka timestamp among the waiting records.
 	written timestamps
 	// delay is the longest distance from a record's due time to its place. The two differ if the record
 	// waits behind an earlier offset with a later time.
@@ -72,6 +72,7 @@ func (w *waiting) add(r *record.Record, place int64) {
 		return
 	}
 
+	// The due times up to unplaced are markers and no real times, so they give no distance.
 	if due := r.Due(); due > unplaced {
 		w.delay = max(w.delay, place-due)
 	}
@@ -111,8 +112,9 @@ func (w *waiting) forget(records int) {
 	}
 }
 
-// last reports whether a record of the key may be waiting, and returns a place that none of them is
-// after. If places is half full, it first deletes the keys whose records have all left.
+// last reports whether a record of the key may be waiting, and returns an upper bound for the
+// places of the key's waiting records. If the map places is half full, last first deletes the keys
+// whose records have all left.
 func (w *waiting) last(key []byte) (place int64, waits bool) {
 	if w.count == 0 {
 		return 0, false
@@ -131,7 +133,9 @@ func (w *waiting) last(key []byte) (place int64, waits bool) {
 	return place, place >= w.first
 }
 
-// predecessor returns the place of the record that r must follow because of its offset, or record.NoTime.
+// predecessor returns the place of the last waiting record that precedes r in its lane. With
+// byArrival, r must not be placed before that record. The result is record.NoTime if there is none,
+// or without byArrival.
 func (w *waiting) predecessor(r *record.Record) int64 {
 	if !w.byArrival {
 		return record.NoTime

@@ -7,12 +7,14 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
 )
 
-// Equal rows of a key are stored once, with their number.
+// Equal rows of a key are stored once, with a count of the copies. This file encodes such a counted
+// row as a value in the key's B+ tree of rows; see rows.go.
 
 // rowInKey begins the short form of a counted row. The usual value in the tree is the number of
 // equal rows (uvarint), which is never 0, followed by the row. If the key of the entry ends with
 // the row, the row is not stored again. The value is then rowInKey, the number, and the length of
-// the row (uvarint). Checkpoints have this form from plan version 2 on.
+// the row (uvarint). Checkpoints have this form from plan version 2 on; see
+// docs/internals/formats.md.
 const rowInKey = 0
 
 // AppendCounted appends the value for count equal rows with the given key.

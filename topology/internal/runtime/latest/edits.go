@@ -7,9 +7,12 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// The functions in this file read and convert the stored rows during an edit. If the edit changes
-// where the times come from, old and new versions cannot be compared. The stored versions are then
-// aged: they keep their order among themselves, and sort before all new ones.
+// The functions in this file read and convert the stored rows during an edit. A row's Version begins
+// with its time. If the edit changes where a source takes its time from, such as to another field,
+// old and new versions cannot be compared. The stored versions are then aged: they keep their order
+// among themselves, and sort before all new ones.
+//
+// A key's index is the B+ tree that has the versions of its rows; rows.go lists its entries.
 
 // Table is the name of the table that New gets.
 const Table = "rows"
@@ -17,8 +20,8 @@ const Table = "rows"
 // Unique is the value of last_row or top.latest which declares that no two rows share a key.
 const Unique = "unique"
 
-// Aged returns a version that precedes those of all new rows. It lowers the first byte by one, so
-// versions keep their order through 125 edits that change where the times come from.
+// Aged returns a version that precedes those of all new rows. It lowers the first byte by one. That
+// byte is 0x7f or 0x80 in a new version, so versions keep their order through 125 such edits.
 func (v Version) Aged() Version {
 	v[0] = aged(v[0])
 	return v
@@ -60,10 +63,11 @@ func Age(e verb.Entry) (value []byte, keep bool, err error) {
 
 	value, err = btree.Patch(e.Value, func(key, value []byte) {
 		switch {
-		// A sorting entry has the inverted version in its key; see rows.go.
+		// An entry that orders the rows has the inverted version in its key.
 		case len(key) > 1 && key[0] == orderEntry:
 			key[1] = ^aged(^key[1])
-		// The values of the entries 'v' and 'f' begin with a version. That of 'w' is shorter.
+		// The value of a versionEntry or a finalEntry begins with a version. The only other entry,
+		// 'w', has just a time, which is shorter.
 		case len(value) >= versionBytes:
 			value[0] = aged(value[0])
 		}
@@ -86,7 +90,8 @@ type Final struct {
 	Alone bool
 }
 
-// FinalIn returns the final row in an entry from WalkMerged, if it has one.
+// FinalIn returns the final row in a stored entry, if it has one. The entry must come from
+// WalkMerged, which merges a key's index into one root node.
 func FinalIn(e verb.Entry) (f Final, found bool, err error) {
 	found, root := inIndex(e)
 	if !found {

@@ -19,7 +19,7 @@ import (
 //
 // savedTable has the saved places, and savedListTable lists their keys, so that the remaining ones
 // can be deleted. Both have entries only in a checkpoint that was taken during a backfill, and only
-// from backfill.SecondVersion on.
+// from version 2 of the backfill's stored format on (backfill.SecondVersion).
 const savedTable, savedListTable = "saved_places", "saved_places_list"
 
 // sweepPlaces is the most places that one call of Advance deletes.
@@ -79,21 +79,22 @@ func (o *operator) Advance(w record.Watermark, b *record.Batch) (verb.Progress, 
 	if err != nil || o.saved.names.Len() == 0 {
 		return p, err
 	}
-	// The scan is still running, or its rows still wait in the queue, so the places may yet be
-	// taken.
+	// Scanned rows may yet take their places while the scan runs (Loading). In a step that sorts
+	// its input, they then wait in its queue until the watermark has passed record.Beginning.
 	if p.Watermark.Loading || o.sorts() && p.Watermark.Time <= record.Beginning {
 		p.Watermark = record.NoWatermark()
 		return p, nil
 	}
 
 	p.Watermark, p.More = record.NoWatermark(), true
-	p.Fired++
+	p.Fired++ // tells the subtask that the state has changed and needs a checkpoint
 	return p, o.saved.sweep()
 }
 
-// PlacesIn finds the places to save in a stored entry, which must come from WalkMerged. It calls
-// visit with each place and its name, which consists of the row's key and origin. It also finds the
-// places that an unfinished backfill has saved.
+// PlacesIn finds the places to save in a stored entry. They are in a key's index, the tree that
+// orders its rows (rows.go). The entry must come from WalkMerged, which merges an index into one
+// root node. PlacesIn calls visit with each place and its name, which consists of the row's key and
+// origin. It also finds the places that an unfinished backfill has saved.
 func PlacesIn(e verb.Entry, visit func(name, place []byte) error) error {
 	if e.Table == savedTable {
 		return visit(e.Key, e.Value)
@@ -125,9 +126,9 @@ func PlacesIn(e verb.Entry, visit func(name, place []byte) error) error {
 	return err
 }
 
-// OutdatedIn finds the changes that wait in a stored entry of the queue. The index does not reflect
-// them yet, so the stored places of their rows are outdated. It calls visit with the name of each
-// such place.
+// OutdatedIn finds the changes that wait in a stored entry of the step's input queue. The index does
+// not reflect them yet, so the stored places of their rows are outdated. It calls visit with the name
+// of each such place. A waiting row from a backfill's scan is not a change, and is skipped.
 func OutdatedIn(e verb.Entry, visit func(name []byte)) error {
 	return keyed.Pending(e, func(_ int64, r *record.Record) {
 		if r != nil && r.Partition != change.ScannedPartition {

@@ -48,8 +48,8 @@ func (b Branches) Check(results []invoke.Result) error {
 	return nil
 }
 
-// Emit emits a result that has passed Check, for an operator with key. The due time of c becomes
-// the event time of the result, so that the result of a late record is not late.
+// Emit emits a result that has passed Check. It is for an operator that has the option key. The due
+// time of c becomes the event time of the result, so that the result of a late record is not late.
 func (b Branches) Emit(c *keyed.Call, cause *record.Record, result *invoke.Result) {
 	r := b.Record(c.Batch, cause, result)
 	r.Timestamp = c.Time
@@ -66,7 +66,7 @@ func (b Branches) Record(batch *record.Batch, cause *record.Record, result *invo
 	if result.Value != nil {
 		r.Value = format.Copy(batch, result.Value)
 	}
-	if result.Key != nil {
+	if result.Key != nil { // the key group of the cause does not apply to a new key
 		r.Key, r.Group = format.Copy(batch, result.Key), record.NoGroup
 	}
 	if len(result.Headers) == 0 {

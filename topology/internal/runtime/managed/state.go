@@ -4,7 +4,8 @@
 // An event is what the function is invoked for: a record, or a timer that fires. Its effects are
 // the new state, the changes to the timers, and the results. A key's state and timers are stored
 // together in one entry. The queue of package keyed has only wake-ups, which tell the operator when
-// to look at a key's timers or at its TTL; see timers.go.
+// to look at a key's timers or at its TTL; see timers.go. A wake-up for the TTL has a one-byte tag,
+// and one for timers has an empty tag.
 package managed
 
 import (
@@ -21,7 +22,8 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// State is the verb.State of an operator that runs a function. The type entry describes the bytes.
+// State is the verb.State of an operator that runs a function. The comment of the type entry
+// describes the bytes that are stored for each key.
 type State struct {
 	// Form is the version of the stored bytes: plainForm or retryForm.
 	Form int `json:"form"`
@@ -38,7 +40,8 @@ type State struct {
 const keysTable = "keys"
 
 // The state has one of two forms. retryForm adds the tables of package retry, and only an operator
-// with the option retry has it. A release that would overlook the waiting events refuses that form.
+// with the option retry has it. A release of Weir from before that option would ignore the events
+// that wait in those tables. The separate form number makes such a release refuse the state.
 const plainForm, retryForm = 1, 2
 
 // NewState describes the state of an operator, whose options ttl and ttl_time it reads.
@@ -95,7 +98,7 @@ func (s *State) Tables() []verb.TableSpec {
 // render returns {"state":VALUE,"timers":{NAME:TIME}}, without timers if there are none.
 func render(stored verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
 	var e entry
-	// An entry that only records queue items has nothing to show.
+	// An entry without state and timers only tracks the key's wake-ups, and is not shown.
 	if err := e.decode(stored.Value); err != nil || e.state == nil && len(e.timers) == 0 {
 		return verb.Rendered{}, err
 	}
@@ -125,7 +128,8 @@ func (s *State) Reshaped(inputs []*keyed.Reshaping) verb.State {
 }
 
 // Reshape implements keyed.Reshaper. It converts the records that wait for the watermark or for a
-// retry to the new columns. The value of a wake-up is a tag and not a row, so it stays.
+// retry to the new columns. A wake-up that waits among them (wakeup.go) has its tag as the value,
+// and not a row, so it is left unchanged.
 func (*State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
 	rewrite := keyed.Rewrite(func(r *record.Record) ([]byte, error) {
 		if IsWakeup(r) {

@@ -14,11 +14,14 @@ import (
 // A user's function can delete its timers, but the operator's queue of due times cannot remove an
 // item. So timers are kept in the entry of their key, and the queue only has wake-ups. A key needs
 // a new wake-up only if it has none at or before its first timer.
+//
+// The loaded key is the one that Store.Load has read, and "the call" is the keyed.Call given to Load.
 
 // exactWakeups limits the wake-ups that pile up if a function moves its timer earlier and earlier,
 // as each move would add one. Up to this number, a key's wake-ups are placed at the time of a
 // timer. Each further one is placed halfway between the present and the timer, so it covers many
-// further moves. A key thus has at most about 50, the logarithm of the range of times.
+// further moves. A key thus has at most about 50 wake-ups, because the range of times in
+// milliseconds can be halved only that often.
 const exactWakeups = 4
 
 // changeTimers sets and cancels timers as the invocation for e demands. It applies all changes, or
@@ -82,8 +85,8 @@ func (s *Store) scheduleWakeup() error {
 	return s.call.SetAlarm(time.UnixMilli(at), nil)
 }
 
-// TakeTimer removes the loaded key's first timer if the time of the call has reached it. It skips a
-// timer that would keep a job from ending.
+// TakeTimer removes the loaded key's first timer if the time of the call has reached it. After the end
+// of the input, it drops timers that would fire forever; see takeTimer.
 func (s *Store) TakeTimer() (name string, at int64, ok bool) { return s.takeTimer(s.call.Ended()) }
 
 // takeTimer removes and returns the first timer that is due at the time of the call.
@@ -109,8 +112,8 @@ func (s *Store) takeTimer(greatest int64, ended bool) (name string, at int64, ok
 func (s *Store) Postpone() {
 	e := &s.entry
 	e.timers = slices.Insert(e.timers, 0, s.taken)
-	// With event time, the current queue item is resumed. A new item would number its results from
-	// the start again.
+	// With event time, the current queue item is resumed. The item counts the results that it has
+	// emitted, and a new item would start again at 0, so that two results would get the same number.
 	if s.spec.Timed {
 		e.wakeups = append(e.wakeups, s.call.Time)
 		s.call.Resume([]byte(Postponed))

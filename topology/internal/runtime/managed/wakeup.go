@@ -13,19 +13,20 @@ import (
 // second record. So the caller asks TimerBefore before each record and each wake-up.
 
 // A wake-up is an item of package keyed's queues that has become due. To wait among the records, it
-// takes the form of a record, with the key, the time, and the item's tag as the value. It is marked
-// by one of these values of record.Record.Side, which no input record has: TimerSide for event
-// time, and alarmSide for the wall clock. Checkpoints store such records, so the numbers never
-// change.
+// takes the form of a record, with the key, the time, and the item's tag as the value. The tag is
+// empty unless the wake-up is for the TTL. The record is marked by one of these values of
+// record.Record.Side, which no input record has: TimerSide for event time, and alarmSide for the
+// wall clock. Checkpoints store such records, so the numbers never change.
 const (
 	TimerSide uint8 = 255 - iota
 	alarmSide
 )
 
-// endedPartition is the Partition of a wake-up that became due after the end of the input. Its
-// Offset then has the greatest event time of the input, which takeTimer needs. The wake-up must
-// carry both facts, because after a restore a retry may handle it before the last watermark arrives
-// again.
+// endedPartition is the Partition of a wake-up that became due after the end of the input. Any
+// other wake-up has the Partition -1. After the end, Offset has the greatest event time of the
+// input, which takeTimer needs. The operator normally learns both facts from the watermark that ends
+// the input. The wake-up must carry them, because after a restore a retry may handle it before that
+// watermark arrives again.
 const endedPartition = 0
 
 // Wakeup returns the wake-up for a call of keyed.Handler.Timer.
@@ -89,8 +90,8 @@ func (s *Store) TimerBefore(c *keyed.Call, r *record.Record) (DueTimer, error) {
 }
 
 // timersUntil returns the greatest time of a timer that fires before r. In event time, a record
-// precedes the timers of its own time. Timers on the wall clock fire only for their own wake-ups,
-// which have no tag.
+// precedes the timers of its own time. Timers on the wall clock fire only if r is a wake-up for
+// timers, which has an empty tag. They never fire before a record or a wake-up for the TTL.
 func (s *Store) timersUntil(r *record.Record) int64 {
 	switch {
 	case s.spec.Timed && r.Side != TimerSide:

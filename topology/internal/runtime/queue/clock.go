@@ -2,23 +2,25 @@ package queue
 
 import "github.com/weirstream/weir/record"
 
-// Timers that remove old state go by times that the records have shown, such as an estimate of the
-// watermark. Those times must outlast a restart, and move with their key group. The queue stores
-// them beside its items, and does not interpret them.
+// The timers that remove old state depend on times that an operator derives from its records, such
+// as an estimate of the watermark. Those times must survive a restart, and move with their key
+// group. The queue stores them beside its items, and package keyed interprets them.
 
 // Clock has the times of a key group that its timers depend on.
 // They are 0 until they are set.
 type Clock struct {
 	// Estimate is the estimated watermark.
 	Estimate int64
-	// Renewed is the latest time from which a record has kept its key alive although the record's
-	// own time was far behind the estimate. With event time, it is the latest time under which a
-	// record was queued in order to follow an earlier offset. See keyed.Call.NoteRenewed.
+	// A record can count at a later time than its own. That happens if its timestamp is far behind
+	// Estimate, or if it must wait behind an earlier offset that has a later event time. Renewed is
+	// the latest time at which such a record has counted. If it is old, a timer need not check
+	// whether such a record has extended the life of its key. See keyed.Call.NoteRenewed.
 	Renewed int64
 	// Skew is how far apart the clocks of the sources were, in milliseconds. Only releases with
 	// plan version 1 have set it; see keyed/former_skew.go.
 	Skew int64
-	// Slowest is the last record of the partition whose event times are furthest behind.
+	// Slowest is the last record of the partition whose event times are furthest behind their
+	// Kafka timestamps; see keyed/slowest.go.
 	Slowest Times
 }
 
@@ -102,7 +104,8 @@ func (q *Queue) DropOthers(skew int64, slowest Times) {
 }
 
 // DropClocks resets Clock.Estimate and Clock.Renewed in each key group where both are before the
-// given time. The next Flush stores that.
+// given time. An operator with event time calls it once the watermark has passed them, because they
+// then need not be stored any longer. The next Flush stores the change.
 func (q *Queue) DropClocks(before int64) {
 	for group, clock := range q.clocks {
 		rest := Clock{Skew: clock.Skew, Slowest: clock.Slowest}

@@ -6,6 +6,9 @@
 // item is about to leave. If the items in memory exceed their limit, the half that is due last goes to
 // the trees early.
 //
+// Items leave by time. Those of one record key and time leave by their order, a byte string that the
+// caller chooses. An item replaces one with the same time, key and order.
+//
 // The head of a tree is its first item. The summary of a key group is an entry with its sizes and
 // its Clock. If a restore changes the number of key groups, it does not build the new trees. It
 // leaves the items in loose leaves, the inbox of their key group, and Absorb moves them into the
@@ -92,7 +95,7 @@ func (q *Queue) restore(ctx *verb.Context, group record.KeyGroup) error {
 		return err
 	}
 	// With event time, a stored estimate far ahead of the wall clock is taken to be wrong, and the
-	// clock is not restored. The sources recover from such a watermark too.
+	// clock is not restored. Sources distrust a restored watermark that is so far ahead in the same way.
 	if !ctx.Timed || s.clock.Estimate == 0 || s.clock.Estimate <= ctx.Now().UnixMilli()+record.FarFuture {
 		q.raiseClock(group, s.clock)
 	}
@@ -118,8 +121,8 @@ func (q *Queue) readHead(group record.KeyGroup) error {
 	})
 }
 
-// Bytes returns the size of all items. An item that has replaced a stored one counts twice until
-// its key group is empty.
+// Bytes returns the size of all items. If an item has replaced one in a tree, both are counted
+// until that tree is empty.
 func (q *Queue) Bytes() int64 { return q.bytes }
 
 // Sequence returns a number for the caller to put into the order of an item. It is greater than all
@@ -148,8 +151,9 @@ func (q *Queue) PushParts(time int64, group record.KeyGroup, key, order, head, t
 	return q.shrink()
 }
 
-// shrink keeps the memory within its bounds. The leaves that Peek has loaded do not count, or many
-// key groups would have each leaf written back before its next item is due.
+// shrink moves items to the trees until the memory is within its limit. It allows one more leaf for
+// each tree, because Peek and Pop load the first leaf of each. Without that allowance, a queue with
+// many key groups would write each leaf back before its next item is due, and then load it again.
 func (q *Queue) shrink() error {
 	for q.memory.size() > q.limit+int64(q.heads.len())*leafBytes {
 		if err := q.flush(q.memory.middle()); err != nil {

@@ -7,7 +7,8 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// sorter is a priority queue of items in memory.
+// sorter is a priority queue of items in memory. The bytes of the items stay in an arena, and the
+// sorter moves only slots: small values that each refer to one item and have the start of its key.
 //
 // An item waits unsorted in a timing wheel; see wheel.go. When its time is next, it moves to a
 // sorted slice, the run, so only the items of one time are compared. An item for a time that the
@@ -15,10 +16,11 @@ import (
 type sorter struct {
 	arena arena
 	wheel wheel
-	// run is sorted. The slots before the index read have left.
+	// run is sorted. The slots before the index read have been popped.
 	run  []slot
 	read int
-	// late is that heap. The name has nothing to do with late records.
+	// late is the heap of the items that came too late for the wheel, and do not belong at the end
+	// of the run. The name has nothing to do with records that are behind the watermark.
 	late heap
 }
 
@@ -186,7 +188,8 @@ func (m *sorter) take(from int64, f func([]Item) error) error {
 }
 
 // cut removes the slots whose time is at least from, and returns them in the order of their times.
-// The other slots return to the wheel, which starts again at the least position.
+// It empties the whole sorter for that, rewinds the wheel to the earliest time, and adds the other
+// slots again.
 func (m *sorter) cut(from int64) []slot {
 	all := append(append(make([]slot, 0, m.len()), m.run[m.read:]...), m.late.slots...)
 	slices.SortFunc(all, func(a, b slot) int { return cmp.Compare(a.time, b.time) })

@@ -12,7 +12,9 @@ import (
 // This file describes a queue's table to the code that works on stored state: how weir state shows
 // its items, and how they are divided when the number of key groups changes.
 
-// Table describes the table of a queue, which "weir state" omits.
+// Table describes the table of a queue whose items "weir state" does not show. The table is
+// Unchecked: it does not verify that a key belongs to its key group, and the queue marks its errors
+// with step.Fatal.
 func Table(name string) verb.TableSpec {
 	return verb.TableSpec{
 		Name: name, Keys: verb.MixedKeys, Hidden: true, Unchecked: true,
@@ -26,6 +28,7 @@ func Table(name string) verb.TableSpec {
 // as JSON.
 func ShownTable(name string, render func(*Item) ([]byte, error)) verb.TableSpec {
 	t := Table(name)
+	// Every key group with items has a summary, so a lookup can skip the groups without that key.
 	t.Hidden, t.Marker = false, []byte{summaryKey}
 	t.Parts = func(e verb.Entry, _ verb.GroupValues) ([]verb.Part, error) { return parts(e, render) }
 	return t

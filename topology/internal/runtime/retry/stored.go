@@ -15,7 +15,8 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// The names of the tables. The form of managed.State is the version of their bytes.
+// The names of the tables. They have no format version of their own: the field Form of managed.State
+// covers their encoding too.
 const headTable, eventTable, scheduleTable = "retry", "waiting", "retry_times"
 
 var errCorrupt = step.Fatal(errors.New("the stored events of a key that waits for a retry are corrupt"))
@@ -66,7 +67,8 @@ func eventKey(name []byte, sequence int64) []byte {
 	return binary.BigEndian.AppendUint64(verb.AppendKey(nil, name, nil), uint64(sequence))
 }
 
-// appendEvent appends the origin of r, which its idempotency key may need, and then r.
+// appendEvent appends the origin of r, which identifies the input record that caused it, and then r.
+// A retried call may need the origin for its idempotency key.
 func appendEvent(dst []byte, r *record.Record, sources []string) []byte {
 	var origin string
 	if r.Stamp != nil {
@@ -126,7 +128,8 @@ var errStillWaiting = step.Stop(errors.New("events still wait for a retry, and w
 	"put the operator's retry back, and remove it when weir status shows no waiting event; " +
 	"retry: {after: 1ms} gives each event its last try at once"))
 
-// Removal returns the migration for an operator that no longer has Option. It fails if an event waits.
+// Removal returns the migration for an operator whose option retry an edit has removed. The migration
+// fails if an event still waits for a retry.
 func Removal() verb.Migration {
 	return verb.Migration{Value: func(e verb.Entry) ([]byte, bool, error) {
 		if e.Table == headTable {

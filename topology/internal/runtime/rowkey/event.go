@@ -10,7 +10,7 @@ import (
 
 // A table from Debezium may declare a primary key that differs from the Kafka key of its change
 // events. Several Kafka keys can then write one row, and a tombstone of one must not delete the row
-// of another. So each change takes its kind and its Kafka key along to the stored rows.
+// of another. So each change tells the step that stores the rows its kind and its Kafka key.
 
 // ErrNoOldKey is the error of a change event that does not tell which row it removes or replaces.
 var ErrNoOldKey = errors.New("the change event lacks the old value of the PRIMARY KEY in its field before; " +
@@ -28,7 +28,8 @@ const (
 	// Tombstone deletes the row only if this Kafka key has it.
 	Tombstone
 	// BlankDelete deletes a row whose key is empty or zero. Debezium also writes such values for
-	// the NOT NULL columns that the database has not logged, so the row must exist.
+	// the NOT NULL columns that the database has not logged. So if the table has no such row, the
+	// event probably lacks its real key, and fails with ErrNoOldKey.
 	BlankDelete
 )
 
@@ -39,7 +40,7 @@ type Event struct {
 	// KafkaKey is a hash of the Kafka key. It is 0 if that key is the bare value of the primary
 	// key.
 	KafkaKey uint64
-	// Written is the Kafka timestamp.
+	// Written is the Kafka timestamp. It orders the events of different Kafka keys for one row.
 	Written int64
 }
 

@@ -1,7 +1,7 @@
 // Package rowkey makes the key of a table from the columns of its rows.
 //
 // The key has the text that a decoded Kafka key with the same columns has. A table can therefore
-// change between the two and keep its state.
+// switch between its Kafka key and a primary key of those columns, and keep its state.
 package rowkey
 
 import (
@@ -46,7 +46,7 @@ func (c Columns) Append(dst []byte, values [][]byte) ([]byte, error) {
 }
 
 // Find sets values to the members of a JSON object that have the names of the columns, or to nil.
-// It returns the number of other members. Any other text has no members.
+// It returns the number of other members. A text that is not a JSON object gives only nil values.
 func (c Columns) Find(object []byte, values [][]byte) (others int) {
 	clear(values)
 	if len(object) == 0 || object[0] != '{' {
@@ -69,8 +69,9 @@ func (c Columns) Find(object []byte, values [][]byte) (others int) {
 	return others
 }
 
-// Identifies reports whether a stored key consists of the columns of its row. A column that the row
-// lacks may have any value.
+// Identifies reports whether key is the primary key of the row object: it has exactly the columns c,
+// with the values that the row has for them. A column that the row lacks may have any value. A
+// table uses it to detect rows that are stored under another key than the declared one.
 func (c Columns) Identifies(key, object []byte) bool {
 	inKey, inRow := make([][]byte, len(c)), make([][]byte, len(c))
 	c.Find(object, inRow)
@@ -91,8 +92,8 @@ func (c Columns) Identifies(key, object []byte) bool {
 	return true
 }
 
-// Same reports whether a JSON value in a Kafka key equals one in a row. Keys have a converter of
-// their own, so they may spell a time in another way.
+// Same reports whether a JSON value in a Kafka key equals one in a row. Kafka Connect encodes keys
+// and values with separate converters, so the two may spell the same time differently.
 func Same(inKey, inRow []byte) bool {
 	if bytes.Equal(inKey, inRow) {
 		return true

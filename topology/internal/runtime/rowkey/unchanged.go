@@ -16,14 +16,16 @@ import (
 // header of the record, or the one before that of an Event.
 type Unchanged struct {
 	Column string
-	// Needed is true if the column affects a result.
+	// Needed is true if the column affects a result. The event then fails if the table has no
+	// stored value to copy.
 	Needed bool
 }
 
 const unchangedHeader = "unchanged.1"
 
 // AttachUnchanged adds a header with the columns to r, in the memory of b. Its value is
-// record.InternalPrefix, and for each column a byte for Needed and the name after its length.
+// record.InternalPrefix, followed for each column by Needed (1 byte), the length of the name, and
+// the name.
 func AttachUnchanged(b *record.Batch, r *record.Record, columns []Unchanged) {
 	value := []byte(record.InternalPrefix)
 	for _, c := range columns {

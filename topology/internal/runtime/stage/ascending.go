@@ -7,8 +7,8 @@ import (
 
 // While a job catches up, a reader with a TTL sorts its input by due time. It must still get the
 // changes of each row in order. A table that takes its rows on arrival therefore stores the due
-// time of each row's last change, and emits no earlier one. A deleted key is remembered until the
-// watermark has passed that time.
+// time of each row's last change, and gives no later change of that row an earlier due time. A
+// deleted key is remembered until the watermark has passed that time.
 
 // lastChange is the due time of the last change of a row, if the table has stored one.
 type lastChange struct {
@@ -23,24 +23,27 @@ func (h *rows) ascend(c *keyed.Call, r *record.Record, s *storedRow) {
 	if !h.ascends || c.Time < record.MinTime {
 		return
 	}
-	// The record has its time from a clock that an edit has replaced, and so have the earlier
-	// changes that still wait. Such a time must not delay later changes; see keyed/carried.go.
+	// The record was waiting when an edit changed where its source takes the event time from, and
+	// so were the earlier changes that still wait. Their times cannot be compared with those of new
+	// records, and so must not delay later changes; see keyed/carried.go.
 	if c.Carried() {
 		s.changed = lastChange{}
 		return
 	}
 
 	due := r.Due()
-	// The initial rows of a source without event time are due at record.Initial. That holds only
-	// for the first row of a key, so a further one gets the time of the call.
+	// The initial rows of a source without event time are due at record.Initial. That time is meant
+	// only for the first row of a key, so a later change of a source's row is due at c.Time
+	// instead.
 	if h.ofSource && s.changed.known {
 		due = c.Time
 	}
 	switch {
 	case s.changed.known:
 		due = max(due, s.changed.due)
-	// No earlier change is known, but one may have been forgotten. The estimated watermark, if
-	// there is one, stands in for its time.
+	// No earlier change is known, but the key may have been deleted and its entry removed when the
+	// watermark passed that change. So the new change must not be due before the estimated
+	// watermark, if there is one.
 	case due != record.Initial:
 		due = max(due, c.Estimate())
 	}

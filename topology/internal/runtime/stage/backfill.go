@@ -37,9 +37,10 @@ type rowsOperator struct {
 	*keyed.Operator
 	ctx     *verb.Context
 	handler *rows
-	// floor is the least watermark once the table is loaded. It is set for a scanned source, so
-	// that the watermark passes the scanned rows, which are due at record.Beginning. The readers
-	// thus finish even if a partition has no event time yet.
+	// floor is the least watermark once the table is loaded. It is set if the table is that of a
+	// source with event time (rows.byOffset) and is scanned, so that the watermark passes the
+	// scanned rows, which are due at record.Beginning. The readers thus finish even if a partition
+	// has no event time yet.
 	floor int64
 }
 
@@ -78,7 +79,7 @@ func (o *rowsOperator) StartBackfill(recomputed bool, out *record.Batch) error {
 }
 
 // WatchNotations makes the scan add the key of each row that it sees to s, which tracks how the
-// keys are written. It must follow StartBackfill. A recomputed table adds its keys while it fills,
+// keys are written. Call it after StartBackfill. A recomputed table adds its keys while it fills,
 // and thus before it scans the first one.
 func (o *rowsOperator) WatchNotations(s *notation.Set) { o.handler.scan.notations = s }
 
@@ -97,7 +98,7 @@ func (o *rowsOperator) BackfillProgress() (keys int64, done bool) {
 	return 0, true
 }
 
-// Deletion returns the scanned value of a key without a row.
+// Deletion returns the value that the scan emits for a key without a row: a change from nil to nil.
 func (*rowsOperator) Deletion() []byte { return change.Append(nil, nil, nil) }
 
 // Advance implements verb.Timed. During a backfill, each call also scans some keys, unless the
@@ -117,15 +118,18 @@ func (o *rowsOperator) Advance(w record.Watermark, b *record.Batch) (verb.Progre
 	if err != nil {
 		return p, err
 	}
-	// The table is full once the scans upstream have ended. If it sorts its input, it must also
-	// have taken their rows from its queue, where they are due at Beginning.
+	// The table is full once the scans upstream have ended. If it sorts its input, as it does with
+	// event time unless it handles records on arrival (Immediate), it must also have taken their
+	// rows from its queue, where they are due at Beginning.
 	sorts := o.ctx.Timed && !o.ctx.Immediate
 	s.filling = s.filling && (p.Watermark.Loading || sorts && p.Watermark.Time <= record.Beginning)
 	p.Watermark = record.NoWatermark()
 	if s.filling {
 		return p, nil
 	}
-	p.Fired, p.More = p.Fired+1, true // the end of an empty scan needs a checkpoint too
+	// Fired tells the subtask that it has done work that needs a checkpoint. That applies even if
+	// the scan emits nothing, because its end must be stored.
+	p.Fired, p.More = p.Fired+1, true
 	return p, o.handler.scanPart()
 }
 
@@ -147,8 +151,9 @@ func (h *rows) scanPart() error {
 func (h *rows) scanKey(group record.KeyGroup, key []byte) (size int, err error) {
 	row, err := h.load(group, key)
 
-	// Marker.List adds keys that may have no row, but never to a table that forgets. There, the row
-	// has expired since the scan began, and sinks must keep it.
+	// A listed key without a mark and without a row comes from Marker.List, and gets a deletion.
+	// The exception is a table that forgets final rows, for which Marker.List is never used. There,
+	// the row has become final since the scan began, and sinks must keep it.
 	if err == nil && !h.forgets && !row.unscanned && row.emitted == nil {
 		h.scan.emit(group, key, &row)
 	}

@@ -10,8 +10,8 @@ import (
 // backfill. Before that, the restore marks the stored rows that the scan must send to the new
 // readers, and lists their keys. backfill.go has the scan itself.
 
-// Marking is how a restore prepares the state of the stage Rows for a backfill. Each one replaces
-// the marks of an unfinished backfill.
+// Marking is how a restore prepares the state of the stage Rows for a backfill. If an earlier
+// backfill is unfinished, every Marking but KeepMarks replaces its marks.
 type Marking uint8
 
 // The markings.
@@ -20,7 +20,8 @@ const (
 	KeepMarks Marking = iota
 	// MarkRows marks every row for a scan.
 	MarkRows
-	// MarkKeys empties a table that is recomputed. It keeps and marks the keys that sinks may have.
+	// MarkKeys empties a table that is recomputed. It keeps and marks the keys that sinks may
+	// already have written, so that the scan deletes those that get no row again.
 	MarkKeys
 	// ClearMarks ends a scan that no reader needs any more.
 	ClearMarks
@@ -51,8 +52,8 @@ func (m *Marker) Add(e verb.Entry, emit func(verb.Entry) error) error {
 }
 
 // addRow marks or unmarks a stored row, and lists its key if it is marked. MarkRows marks only a
-// row that the readers have. MarkKeys keeps only the key, and drops even that if the readers have
-// no row for it and no unfinished backfill has marked it.
+// row that the stage has already emitted. MarkKeys keeps only the key, and drops even that if the
+// readers have no row for it and no unfinished backfill has marked it.
 func (m *Marker) addRow(e verb.Entry, emit func(verb.Entry) error) error {
 	row, err := readRow(e.Value)
 	switch {
@@ -83,13 +84,15 @@ func (m *Marker) Seed(group record.KeyGroup, key, value []byte, emit func(verb.E
 	return m.keys.Push(group, key, emit)
 }
 
-// List adds a key to the scan, which emits a deletion if the key has no row by then. The rows of
-// the table must not expire.
+// List adds a key to the scan, which emits a deletion if the key has no row by then. Do not use it
+// for a table whose rows expire: there, a key without a row may have a final row, which sinks must
+// keep.
 func (m *Marker) List(group record.KeyGroup, key []byte, emit func(verb.Entry) error) error {
 	return m.keys.Push(group, key, emit)
 }
 
-// WrittenKeys passes to visit the keys that sinks may have, among those in an entry of the stage Rows.
+// WrittenKeys calls visit for each key in e, an entry of the stage Rows, that sinks may already
+// have written.
 func WrittenKeys(e verb.Entry, visit func(key []byte) error) error {
 	switch e.Table {
 	case unscannedTable:

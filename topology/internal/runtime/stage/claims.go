@@ -25,12 +25,14 @@ var errNotUnique = fmt.Errorf("more than %d Kafka keys have a row with this PRIM
 
 // claim is the row that one Kafka key has for a primary key.
 type claim struct {
+	// version has the partition, offset and due time of the claim's newest change; see moved.go.
 	version
 	// kafkaKey is the hash of the Kafka key; see rowkey.Event.
 	kafkaKey uint64
 	// written is the greatest Kafka timestamp of the claim's changes.
 	written int64
-	// row is nil for a deleted row that is remembered for its offset.
+	// row is nil after a delete. The claim then stays for a while, so that an older change that
+	// arrives later is recognized by its offset, and does not bring the row back.
 	row []byte
 }
 
@@ -96,8 +98,9 @@ func (h *rows) applyClaimed(c *keyed.Call, r *record.Record, s *storedRow, e row
 	// This Kafka key has no claim, so its tombstone has nothing to end.
 	case e.Kind == rowkey.Tombstone:
 		return nil
-	// No row has this empty or zero key, so the event probably lacks its real key. An event from
-	// before all.since is exempt, because its claim may have been removed.
+	// The event deletes an empty or zero key (BlankDelete), and no such row exists. Debezium writes
+	// such values for columns that the database has not logged, so the real key is probably missing.
+	// An event from before all.since is exempt, because its claim may have been removed.
 	case e.Kind == rowkey.BlankDelete && e.Written > all.since:
 		return fmt.Errorf("the deleted row with the key %q does not exist, so probably %w; "+
 			"if the row really had that key, skip the event with on_error", c.Key, rowkey.ErrNoOldKey)
@@ -124,8 +127,8 @@ func (h *rows) applyClaimed(c *keyed.Call, r *record.Record, s *storedRow, e row
 	}
 
 	h.storeClaims(c, s, all)
-	// The copied values and the overtaken row belong to the shown row, so a change of a hidden
-	// claim leaves them alone.
+	// The origins of copied values (unchanged.go) and the overtaken row (versions.go) are stored only
+	// for the shown row, so a change of a hidden claim leaves them alone.
 	if wasShown || all.shown().kafkaKey == e.KafkaKey {
 		s.origins = copied
 		h.noteOvertaken(c, r, s, newer)
@@ -133,8 +136,8 @@ func (h *rows) applyClaimed(c *keyed.Call, r *record.Record, s *storedRow, e row
 	return nil
 }
 
-// claimsOf returns the claims of a key. A row that was stored without one belongs to the Kafka key
-// of its next event.
+// claimsOf returns the claims of a key. If a row was stored without claims, its Kafka key is
+// unknown, and is taken to be that of e, its next event.
 func (h *rows) claimsOf(c *keyed.Call, s *storedRow, e rowkey.Event) (*claims, error) {
 	all := &h.claims
 	*all = claims{list: all.list[:0], since: record.NoTime}
@@ -145,7 +148,8 @@ func (h *rows) claimsOf(c *keyed.Call, s *storedRow, e rowkey.Event) (*claims, e
 	case s.row != nil:
 		all.list = append(all.list, claim{s.version, e.KafkaKey, e.Written, s.row})
 	default:
-		// storeClaims keeps the field since of a deleted key among the recent deletions.
+		// A deleted key may have no entry in the state. storeClaims has therefore saved claims.since in
+		// h.deleted, the list of recent deletions, as the due time of a version.
 		if v := h.deleted.find(c.Key); v != noVersion {
 			all.since = v.due
 		}
@@ -155,7 +159,7 @@ func (h *rows) claimsOf(c *keyed.Call, s *storedRow, e rowkey.Event) (*claims, e
 
 // storeClaims removes the claims that have ended, and puts the others into s, together with the
 // shown row. A deleted claim stays only while an older change of its Kafka key can still come,
-// which requires a source with event time.
+// which requires a source with event time (h.byOffset), and ends after the source's disorder.
 func (h *rows) storeClaims(c *keyed.Call, s *storedRow, all *claims) {
 	all.list = slices.DeleteFunc(all.list, func(old claim) bool {
 		if old.row == nil {

@@ -11,8 +11,11 @@ import (
 // If several rows of a table get the same key downstream, as two users with one email do, the row
 // that has changed last wins. A backfill sends the rows in the order of their keys, so that order
 // would be lost. Such a table therefore stores a date with each row: the time and the offset of its
-// last change. The reader sorts a scanned row by that date, unless it has kept the row's position
-// from before the edit; see latest/saved.go.
+// last change. The operator that picks the winner compares scanned rows by these dates, unless it has
+// kept a row's position from before the edit; see latest/saved.go.
+//
+// A date has the type latest.Version. It is unrelated to this package's type version, which has the
+// partition, offset and due time by which the table of a source orders the changes of a key.
 
 // Dates makes the stage Rows store the dates of its rows.
 type Dates struct {
@@ -32,7 +35,8 @@ func (d *Dates) Attach(stage verb.Operator) {
 
 // datePartition saves space for a row that has a date but no version, as after an operator. Its
 // date is stored in the three numbers of the version, with this value as the partition. Release
-// 23b9540 ignores the versions of such rows. Any other row has its date in the extension.
+// 23b9540 ignores the versions of such rows, so it can still read them. Any other row has its date in
+// the extension; see extension.go.
 const datePartition = -2
 
 func (s *storedRow) dated() bool { return s.date != latest.Version{} }
@@ -73,12 +77,14 @@ func (h *rows) redate(c *keyed.Call, r *record.Record, s *storedRow) {
 		s.date = latest.ScannedVersion(r)
 		return
 	}
-	// The date stays if a recomputed table is only refilling the key, or if the row has not
-	// changed.
+	// The date stays if a backfill is recomputing the table and its readers do not have this row yet
+	// (unscanned), or if the row has not changed.
 	if h.scan != nil && h.scan.filling && s.unscanned || change.Same(s.emitted, s.row) {
 		return
 	}
 
+	// VisibleTime gives the timestamp that the outputs show. Capped and Of keep a time from before an
+	// edit of the source's time from winning against later rows.
 	switch time := h.dates.timeIn(c.Key); {
 	case time == 0:
 		s.date = latest.NewVersion(c.VisibleTime(max(r.Timestamp, c.Time)), r.Offset).Of(c)

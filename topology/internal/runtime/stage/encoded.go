@@ -12,14 +12,16 @@ import (
 
 // A stage Order in front of a sink can hold records that are already encoded for the topic
 // (State.Encoded). It sorts by the key and the event time of the row, but the sink may write
-// another key and timestamp. The whole Kafka record is therefore wrapped into the value that waits.
+// another key and timestamp. The whole Kafka record is therefore wrapped into the value of the record
+// that the stage stores.
 
 const hashBytes = 4
 
 var errNotEncoded = errors.New("a record that waits for its topic is damaged")
 
 // AppendEncoded appends the wrapped form of r: hash (4 bytes), a byte that is 1 if r has a key, the
-// key after its length, and the record. hash selects the partition for any number of key groups.
+// key after its length, and the record. hash is the sink's partition hash of r. It is stored instead
+// of the key group, so that it stays valid if the number of key groups changes before a restore.
 func AppendEncoded(dst []byte, r *record.Record, hash uint32) []byte {
 	written := record.Record{Value: r.Value, Headers: r.Headers, Timestamp: r.Visible(), Side: r.Side, Source: -1}
 

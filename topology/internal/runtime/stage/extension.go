@@ -9,16 +9,20 @@ import (
 
 // extension holds the parts of a stored row that only unusual sources need: the rows of several
 // Kafka keys for one primary key (claims.go), and a second version for joins by event time
-// (versions.go). With extendedFlag, it is stored in place of the emitted row, which earlier
-// releases ignore unless the row is pending.
+// (versions.go).
 //
-// Version 1 is the version and overtakenOffset as varints, and three fields with their lengths: the
-// claims, the change from emittedOvertaken to overtaken, and a change to the emitted row. The date of
-// the row may follow.
+// A stored row has a place for storedRow.emitted, the row that the readers have got so far. Earlier
+// releases ignore that place unless the row is pending (see below). With extendedFlag, it holds the
+// extension instead, so that those releases can still read the row.
+//
+// The stored form begins with extensionVersion and overtakenOffset as varints. Three fields with their
+// lengths follow: the claims, the change from emittedOvertaken to overtaken, and a change from nil to
+// the emitted row. The date of the row (dates.go) may come last.
 type extension struct {
 	// claims has the claims on the row in their stored form, or is empty.
 	claims []byte
-	// overtaken is the row that joins by event time have in place of the current one, or nil.
+	// overtaken is nil unless a row with a lower offset than the current one has a later event time.
+	// It is then that row, which joins by event time get in place of the current one.
 	// emittedOvertaken is the one that those joins have got so far. The two differ only while the
 	// row is pending, that is, while further changes of the key with the same due time follow.
 	overtaken, emittedOvertaken []byte

@@ -8,11 +8,11 @@ import (
 )
 
 // A row is final if it can no longer change, as after its TTL. The stage Rows can then free its
-// state, while the row stays in the output. This file has the record by which an operator declares
-// that, and its handling.
+// state, while the row stays in the output. An operator declares a row final with a special
+// tombstone, which this file defines and handles.
 
 // Forget is the record.Record.Side of a tombstone that declares a row final. The stage Rows then
-// removes the row from its state, and its readers keep it.
+// removes the row from its state, but sends no deletion to its readers.
 const Forget = keyed.FinalSide
 
 // OpenChange replaces the change in r by its new row, or by a tombstone for a deletion. A final
@@ -43,8 +43,9 @@ func NewFinalRows(ctx *verb.Context) (verb.Operator, error) {
 	return newRows(ctx, &rows{forgets: true, final: true})
 }
 
-// forget removes the final row of a key, after it has emitted any pending change. The readers of a
-// backfill get the row first.
+// forget removes the final row of a key, after it has emitted any pending change. If a running
+// backfill has not scanned the row yet, forget first sends it to the new readers, which would
+// otherwise never get it.
 func (h *rows) forget(c *keyed.Call, r *record.Record, s *storedRow) error {
 	s.pending = false
 	if !change.Same(s.emitted, s.row) {

@@ -46,9 +46,11 @@ type sequence struct {
 // downstream sorts by time, and would take the row of 10:05 for the newer one. The stage therefore
 // moves a row after the previous row of its key, which raises its event time if necessary.
 //
-// Nothing sorts merged rows, but their times become Kafka timestamps, which must not decrease
-// either. The watermark can overtake such a row while it is held. So with ctx.Merges, the stage
-// remembers a key until the watermark of a barrier has passed it.
+// With ctx.Merges, an earlier step holds rows back, and emits only the last one of each key between
+// two barriers. No operator sorts those rows, but their times become Kafka timestamps, which must
+// not decrease either. The watermark can pass a row while it is held back, so it does not show that
+// no earlier row will come. The stage then remembers a key until the watermark of a barrier has
+// passed it.
 func NewSequence(ctx *verb.Context) (verb.Operator, error) {
 	table, err := ctx.Table(latestTable)
 	if err != nil {
@@ -79,8 +81,8 @@ func (h *sequence) Record(c *keyed.Call, r *record.Record) error {
 	}
 
 	at := c.Time
-	// A record from before an edit of the clock keeps the due time that marks it; see
-	// keyed/carried.go.
+	// A record is carried if it was buffered when an edit changed where its source takes its time
+	// from. A special due time marks it for the later steps, and must be kept; see keyed/carried.go.
 	if c.Carried() {
 		at = r.Due()
 	}
@@ -91,7 +93,9 @@ func (h *sequence) Record(c *keyed.Call, r *record.Record) error {
 			binary.BigEndian.Uint64(latest[end:])+1)
 	}
 	due := record.ReadTime(h.position)
-	if due > c.Time { // the row would be late with its own time
+	// If the row has moved to a later due time, its event time must follow. Otherwise the steps
+	// downstream would take it for a late record.
+	if due > c.Time {
 		r.Timestamp = due
 	}
 	r.Stamp = h.stamps.New(due, h.position[timeSize:])
@@ -116,7 +120,8 @@ func (h *sequence) Timer(c *keyed.Call, _ []byte) error {
 	return h.table.Delete(c.Group, c.Key)
 }
 
-// SplitSequence returns the entries of a stage Sequence in which each key has become several.
+// SplitSequence converts the stored entries of a stage Sequence for a migration that replaces each
+// key by several, which split returns. Each new key gets the old key's position, and a timer.
 func SplitSequence(stored keyed.Entries, groups int, split func(key []byte) [][]byte) keyed.Entries {
 	return func(visit func(verb.Entry) error) error {
 		timers := keyed.NewTimerWriter(groups, visit)

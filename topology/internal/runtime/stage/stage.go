@@ -48,12 +48,14 @@ type State struct {
 	Changes bool `json:"changes,omitempty"`
 	// Pairs is true for the results of a regular join, whose columns may change.
 	Pairs bool `json:"pairs,omitempty"`
-	// Final is true if the stage Rows emits final changes that release 23b9540 could not continue
-	// from. Release 23b9540 does not know this JSON member, and so refuses the state.
+	// Final is true if the stage Rows emits final changes: a row whose TTL has ended leaves the
+	// stage, but stays in the results. Release 23b9540 could not continue from such state. It does
+	// not know this JSON member, and so refuses the state.
 	Final bool `json:"final,omitempty"`
 	// Borrowed is true if the operator before the stage Rows stores the rows; see borrowed.go.
 	Borrowed bool `json:"borrowed,omitempty"`
-	// Encoded is set if the stage Order holds finished records for a topic. It describes how new ones are encoded.
+	// Encoded is set if the stage Order holds records that are already encoded for a sink's topic. It
+	// describes the encoding of the records that arrive now; stored ones may have an earlier one.
 	Encoded string `json:"encoded,omitempty"`
 	// Destination and DeliveredTable describe where the sink of those records delivers them, and
 	// the exact database table if it has one.
@@ -62,6 +64,8 @@ type State struct {
 }
 
 // Forgets reports whether rows leave the stage while its readers keep them, as final rows do.
+// Package migrate/recompute tests for this method, because such a stage no longer has all the rows
+// from which a reader could be computed again.
 func (s *State) Forgets() bool { return s.Final }
 
 // NewState describes the state of a stage that receives records of the given shape.
@@ -77,7 +81,8 @@ func IsKind(kind string) bool {
 	return kind == Order || kind == Rows || kind == Merge || kind == Sequence
 }
 
-// Waiting tells whether records wait for the watermark.
+// Waiting tells whether records wait for the watermark in the stage. Package migrate/inspect tests for
+// this method, to warn of an edit that would make a reader miss those records or get them twice.
 func (s *State) Waiting() ordering.Waiting {
 	if s.Kind == Order {
 		return ordering.UnlessArrival
@@ -97,11 +102,14 @@ func (s *State) Tables() []verb.TableSpec {
 		in.Row = updatedRow
 	}
 	tables := []verb.TableSpec{keyed.QueueTable(in)}
-	tables[0].Hidden = !s.Timed && s.Kind != Order // without event time, only a backlog waits
+	// Without event time, records normally do not wait in the queue of these stages. "weir state"
+	// then does not show it.
+	tables[0].Hidden = !s.Timed && s.Kind != Order
 	if s.Kind == Rows {
 		tables = append(tables, verb.TableSpec{Name: rowsTable, Render: s.renderRow}, keylist.Table(unscannedTable))
 
-		// The entries of this table stay when a source loses event time.
+		// Only a stage with event time writes this table. It is always declared, because its entries
+		// stay when an edit removes the event time of the source.
 		disorder := verb.TableSpec{Name: disorderTable, Keys: verb.GroupKey, Merge: greater, Hidden: !s.Timed}
 		tables = append(tables, disorder)
 	}

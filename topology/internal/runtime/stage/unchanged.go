@@ -26,7 +26,8 @@ type origin struct {
 	partition, offset int64
 }
 
-// origins is the stored form of a list of origin: a field and two varints for each.
+// origins is the stored form of a list of origin values. Each has the column name after its length,
+// and then the partition and the offset as varints.
 type origins []byte
 
 func (all origins) with(o origin) origins {
@@ -50,7 +51,8 @@ type baseRow struct {
 
 // nextRow returns the row and its origins after the change r. newer is true if r is newer than the
 // stored row. r then gets its unchanged values from that row, and replaces it. An older r only
-// corrects the copied values. It is completed too if joins by event time read it; see versions.go.
+// corrects the copied values. But if joins by event time read the table (h.versions), they may get
+// the older row of r, so its unchanged values are filled in too; see versions.go.
 func (h *rows) nextRow(r *record.Record, base baseRow, newer bool) ([]byte, origins, error) {
 	unchanged := rowkey.DetachUnchanged(r)
 	if newer && unchanged == nil {
@@ -71,7 +73,8 @@ func (h *rows) nextRow(r *record.Record, base baseRow, newer bool) ([]byte, orig
 	return row, corrected, err
 }
 
-// complete gives r the stored values of its unchanged columns, and returns their origins.
+// complete gives r the stored values of its unchanged columns, and returns their origins. A value
+// that the table has never seen is an error only if the column affects a result (Needed).
 func (b baseRow) complete(r *record.Record, unchanged []rowkey.Unchanged, known []origin) (copied origins, _ error) {
 	row := r.Value
 	for _, u := range unchanged {
@@ -107,7 +110,9 @@ func neverSeen(column string) error {
 		"and update the row or take a new snapshot", column)
 }
 
-// correct returns the stored row with the values of the overtaken change r that are newer than its copies.
+// correct returns the stored row and its origins after the overtaken change r. If the row has copied
+// the value of a column, and r has written that column later than the origin of the copy, the value
+// of r replaces the copy.
 func (b baseRow) correct(r *record.Record, unchanged []rowkey.Unchanged, known []origin) ([]byte, origins) {
 	row, corrected := b.row, origins(nil)
 	for _, o := range known {

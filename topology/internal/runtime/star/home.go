@@ -12,18 +12,21 @@ import (
 
 // Home combines the versions of each fact with the answers of the joins into results; see Order in
 // doc.go. It implements stage.Assembler: for each record, the stage Rows calls Take, then Next
-// until no result is left, and then Parts. It belongs to one goroutine.
+// until no result is left, and then Parts, which returns the bytes to store beside the result row.
+// Home belongs to one goroutine.
 type Home struct {
 	joins   []Join
 	sources []string
-	// wide and rest build the two rows of an entry.
+	// wide and rest build the two rows that are stored for a fact, in its entry. The row wide has
+	// the columns of the result, and rest has the other columns that the joins use.
 	wide, rest builder
 	// inputs has the fact, the dimensions, and the two stored rows.
 	inputs []input
 	// questions picks, for each join, the columns of the fact that make its foreign key.
 	questions []picker
 
-	// waiting has the facts for which something waits. spare has empty waits.
+	// waiting has, by the key of the fact, the queued versions and answers that cannot be applied
+	// yet. spare has empty values of the type waits, for reuse.
 	waiting map[string]*waits
 	spare   []*waits
 
@@ -99,9 +102,10 @@ func NewHome(l *Layout, sources []string) *Home {
 	return h
 }
 
-// Take implements stage.Assembler. A version, or an answer to a question, is queued for Next. A
-// changed row of a dimension updates the waiting answers with its key. If the current fact refers
-// to that row, Next applies the change to the fact too.
+// Take implements stage.Assembler. A version, or an answer to a question, is queued for Next. An
+// answer without a question is a changed row of a dimension. It updates the waiting answers that
+// have the same foreign key. If the current fact refers to that row, Next applies the change to the
+// fact too.
 func (h *Home) Take(r *record.Record, row, parts []byte) error {
 	h.key, h.updates = r.Key, false
 	storedWaits, err := h.entry.read(row, parts)
@@ -128,7 +132,8 @@ func (h *Home) Take(r *record.Record, row, parts []byte) error {
 }
 
 // findWaits sets h.waits to those of the current key: the ones in memory, or else new ones that are
-// filled from stored. The stored ones count only after a restore, and are otherwise outdated.
+// filled from stored. Waits are stored only for a checkpoint. While they are in memory, the stored
+// copy is outdated, so it is needed only after a restore.
 func (h *Home) findWaits(group record.KeyGroup, stored []byte) error {
 	h.waits, h.listed = h.waiting[string(h.key)]
 	if h.listed {
@@ -148,9 +153,10 @@ func (h *Home) findWaits(group record.KeyGroup, stored []byte) error {
 }
 
 // enqueue makes the version in r wait. Its result must have the timestamp, headers and offset of r.
-// The first version in line is applied during its own record or that of its own answer, which has
-// the same ones, so its value is enough. A later version may be applied during another record, so
-// the whole of r is kept.
+// If the queue is empty, the version is applied while Home handles either r or an answer that r has
+// caused. Such an answer has the same timestamp, headers and offset, so it is enough to keep the
+// value of r. A version behind others may be applied while Home handles an unrelated record, so the
+// whole of r is kept.
 func (h *Home) enqueue(r *record.Record) {
 	w, item := h.waits, r.Value
 	if len(w.versions) > 0 {
@@ -269,14 +275,16 @@ func (h *Home) rebuild(replaced uint64) (row []byte, ok bool, err error) {
 	if e.rest, err = h.rest.build(h.inputs, replaced); err != nil {
 		return nil, false, err
 	}
+	// An inner join without a match leaves the fact without a result.
 	if !e.passes(h.joins) {
 		return nil, true, nil
 	}
 	return e.wide, true, nil
 }
 
-// Parts implements stage.Assembler. The parts leave out what waits, which stays in h.waiting until
-// AllParts stores it for a checkpoint. Waits that have become empty are kept for reuse.
+// Parts implements stage.Assembler. The returned bytes leave out the queued versions and answers.
+// Those stay in h.waiting, and only AllParts encodes them, for a checkpoint. Waits that have become
+// empty are kept for reuse.
 func (h *Home) Parts() []byte {
 	h.parts = h.entry.appendParts(h.parts[:0], h.joins, nil)
 
@@ -295,7 +303,8 @@ func (h *Home) Parts() []byte {
 	return h.parts
 }
 
-// Unstored implements stage.Assembler.
+// Unstored implements stage.Assembler. It lists the facts whose waits are only in memory, so that
+// the stage can call AllParts for each of them before a checkpoint.
 func (h *Home) Unstored() iter.Seq2[record.KeyGroup, []byte] {
 	return func(yield func(record.KeyGroup, []byte) bool) {
 		for key, w := range h.waiting {

@@ -58,7 +58,8 @@ func appendRow(dst []byte, columns []Column, inputs []input) ([]byte, error) {
 
 // picker copies some columns of a row into its own memory.
 type picker struct {
-	// columns may have the input 1, which stands for null.
+	// columns lists the columns to copy. Input 0 is the row given to pick. Input 1 is an absent
+	// row, so a column with that Input is always null.
 	columns []Column
 	width   int
 	buf     []byte

@@ -10,7 +10,8 @@ import (
 )
 
 // waits has the versions and the answers of one fact that wait for each other. They stay in memory
-// between barriers, because a busy fact can have thousands, and each record would rewrite them all.
+// between barriers. A fact that changes often can have thousands, and if they were in its stored
+// entry, each record would have to rewrite them all.
 //
 // They are stored as the number of answers (uvarint), the answers, and the versions. Each has its
 // length in front.
@@ -27,13 +28,15 @@ type waits struct {
 	copied int
 }
 
-// recordMark differs from the first byte of a version.
+// recordMark is the first byte of an element of waits.versions that holds a whole record. A plain
+// version starts with the byte Fact, so the two cannot be confused.
 const recordMark = Fact + 1
 
 // chunkSize is enough for a typical version with its answers.
 const chunkSize = 512
 
-// maxSmall is the most bytes that waits may have copied to be worth reusing.
+// maxSmall limits the bytes that a waits value may have copied if Home is to keep it for reuse. A
+// larger one would hold on to too much memory.
 const maxSmall = 4 * chunkSize
 
 // keep returns a copy of b that stays valid until reset.
@@ -68,7 +71,8 @@ func (w *waits) addAnswer(b []byte) error {
 	return nil
 }
 
-// follow gives a changed row of a dimension to the waiting answers that have an older state of it.
+// follow handles a changed row of a dimension. It puts the new row into each waiting answer for the
+// same foreign key, which would otherwise give its fact an outdated row later.
 func (w *waits) follow(update *answer) {
 	for i := range w.answers[update.join] {
 		if a := &w.answers[update.join][i]; a.follows(&update.link) {

@@ -12,9 +12,12 @@ import (
 // cumulative is the handler of windows that share their start and grow in steps, such as a daily
 // total that is emitted every hour. It emits a row only when a window closes.
 //
-// A record changes the pane of its step. The timer of that pane moves it into the running total,
-// which is stored as the pane from stepZero to the last window of the period. The timer of a window
-// emits the total. A step thus costs one merge, however many steps precede it.
+// The windows with one start form a period, here the day. A record changes the pane of its step.
+// The timer of that pane moves it into the period's running total. The timer of a window emits the
+// total. A step thus costs one merge, however many steps precede it.
+//
+// The total is stored like a pane. Its range of windows begins at stepZero, the number before the
+// period's first window, so no real pane has the same name.
 type cumulative struct {
 	*fixed
 	// closed is the pane that is being moved, and closedCell is a copy of its cell.
@@ -50,7 +53,7 @@ func (h *cumulative) Timer(c *keyed.Call, tag []byte) (err error) {
 // the timer and the last window of its period. Here both kinds of tags end with the distance
 // between the two.
 func readSteps(tag []byte) (window, last int64) {
-	further, _ := binary.Uvarint(tag[numberSize+1:]) // a corrupt number names a pane that does not exist
+	further, _ := binary.Uvarint(tag[numberSize+1:]) // if it is corrupt, the lookup of the pane fails later
 	window = record.ReadTime(tag)
 	return window, window + int64(further)
 }
@@ -86,7 +89,8 @@ func (h *cumulative) closeStep(c *keyed.Call, window, last int64) error {
 	return h.setStepTimer(c, window, last)
 }
 
-// AheadOfTimers implements keyed.TimerPrefetcher. It adds the totals to the panes that close.
+// AheadOfTimers implements keyed.TimerPrefetcher. It prefetches the running total for each timer,
+// besides the panes that fixed prefetches.
 func (h *cumulative) AheadOfTimers(timers []record.Record, keys *tables.Keys) {
 	for i := range timers {
 		if t := &timers[i]; len(t.Value) > numberSize {

@@ -16,8 +16,8 @@ type grid struct {
 	zone *time.Location
 	// origin is the wall time at which window 0 starts, unless the windows are months.
 	origin int64
-	// recent has the last results of windowsOf, of which newest is the index of the latest. Records
-	// that are out of order alternate between a few panes.
+	// recent caches the last results of windowsOf, and newest is the index of the latest. One entry
+	// would not suffice, because records that are out of order alternate between a few panes.
 	recent [4]span
 	newest uint
 }
@@ -85,7 +85,8 @@ func (g *grid) instant(wall int64) int64 {
 }
 
 // after returns the first window that starts after t if shift is 0, and the first that ends after t
-// if shift is Size. For cumulative windows, it counts whole periods.
+// if shift is Size. For cumulative windows, it returns the number of a period instead, which is the
+// group of windows with one start.
 func (g *grid) after(t, shift int64) int64 {
 	n := t - g.origin
 	if g.Months {

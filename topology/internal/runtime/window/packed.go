@@ -12,17 +12,21 @@ import (
 // packed is the handler of hopping windows; spec.go explains their panes and cells.
 //
 // The panes of a key share one entry of the state, called a pack, and have no timers. The key has
-// the timer of its next window, which sets the timer of the window after it.
+// the timer of its next window, which sets the timer of the window after it. In a pack, the latest
+// pane comes first and the earliest last. pack.go has the layout, and the header fields cellsUntil
+// and treeUntil, which tell whether the key may have panes outside the pack.
 //
-// A pane that does not fit into the pack is kept by the embedded handler: an open one in cellsTable
-// with a timer, and a sealed one in the tree of the key. No pane is in two places, and the pack
-// outlasts all panes of its key.
+// A pane that does not fit into the pack is kept by the embedded handler, fixed. An open pane then
+// has its own entry in cellsTable and its own timer. A sealed pane goes into the key's B+ tree of
+// sealed panes, called the tree below. No pane is in two places, and the pack is deleted only after
+// all panes of its key.
 type packed struct {
 	*fixed
 	packs verb.Table
 	// sealedBytes is the size above which a pack gives its sealed panes to the tree.
 	sealedBytes int
-	// usedCells and usedTree tell whether panes outside the packs were needed since the last prefetch.
+	// usedCells and usedTree tell whether cellsTable and the trees were needed since the last prefetch
+	// of state. The next prefetch leaves out the one that was not needed.
 	usedCells, usedTree bool
 	// The others are scratch memory.
 	packKey, fresh, kept, moving []byte
@@ -32,8 +36,10 @@ const (
 	// packBytes is the size beyond which a pack does not grow. cellBytes is the largest cell that a
 	// pack takes.
 	packBytes, cellBytes = 4 << 10, 512
-	// A checkpoint stores a changed pack whole. If a window closes at least every briefSlide
-	// milliseconds, most checkpoints store the sealed panes anyway. Otherwise a pack keeps only a few.
+	// A checkpoint stores a changed pack whole, including its unchanged sealed panes. A pack therefore
+	// keeps sealed panes only up to the size longSealedBytes. But if a window closes at least every
+	// briefSlide milliseconds, the sealed panes change between most checkpoints, and would be stored
+	// again in the tree too. The limit is then briefSealedBytes.
 	briefSlide                        = 10_000
 	briefSealedBytes, longSealedBytes = 3 << 10, 192
 )
@@ -56,7 +62,7 @@ func (h *packed) Record(c *keyed.Call, r *record.Record) (err error) {
 		return nil
 	}
 	s, p := h.grid.windowsOf(r.Timestamp), &h.pane
-	h.noteCut(s.opens)
+	h.noteCut(s.opens) // counts the record if its first window is skipped for lack of earlier input
 	p.Group, p.Key, p.First, p.Last = c.Group, c.Key, s.first, s.last
 	if c.Time >= s.closes {
 		p.First, err = h.reportLate(c, r, s)
@@ -173,7 +179,7 @@ func (h *packed) closeWindow(c *keyed.Call, window int64) error {
 	if err == nil && window <= k.treeUntil() {
 		h.usedTree = true
 		if more, err = h.mergeTree(c, window); err == nil {
-			k, err = h.readPack(c) // the tree is in the same table
+			k, err = h.readPack(c) // the tree shares the pack's table, so a write may have invalidated k
 		}
 	}
 	if err != nil {

@@ -21,7 +21,10 @@ func Verb() verb.Verb {
 }
 
 // compile compiles the condition of a filter. An expression of the type any is accepted, because
-// its type is known only for each record. The option order is allowed only for a stream.
+// its type is known only for each record.
+//
+// With the option "order: event_time", the filter also sorts its input by time. That option is
+// allowed only for a stream, because a table's source decides the order of its changes.
 func compile(c *verb.Compiler) verb.Compiled {
 	arg := c.Args.Get("filter")
 	condition := c.Expression(arg)
@@ -31,7 +34,8 @@ func compile(c *verb.Compiler) verb.Compiled {
 	if c.In.Table {
 		ordering.RefuseForTable(c)
 	} else {
-		ordering.OnArrival(c) // it checks the option, for which the compiler adds a stage
+		// This call only validates the option. The compiler adds the stage that sorts.
+		ordering.OnArrival(c)
 	}
 	return verb.Compiled{
 		PassesValues: true, OnlyExpressions: true, Tables: verb.RowByRow,

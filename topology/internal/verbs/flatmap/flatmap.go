@@ -14,7 +14,8 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// RowsOption is the option that gives the results of an UNNEST typed fields.
+// RowsOption is the option that gives typed fields to the results of an UNNEST. SQL's UNNEST compiles
+// to a flat_map whose expression is a call of UNNEST_ROWS.
 const RowsOption = "unnest_output"
 
 // RowsSuffix ends the description of an operator with unnest_output: rows.
@@ -62,15 +63,18 @@ func compile(c *verb.Compiler) verb.Compiled {
 			if asRows {
 				m.EmitRows(packed.NewObjects(ctx.Output).AppendRow)
 			}
-			// Package fuse runs an UNNEST together with the steps after it, which it calls a run.
-			// Over a table, the UNNEST is a run of its own.
-			if ofTable { // over a stream, the subtask starts the run
+			// Package fuse can combine an UNNEST and the steps after it into one operator. Over a
+			// stream, the subtask does that later. Over a table, the UNNEST is not combined with other
+			// steps, so it is given to fuse here, alone.
+			if ofTable {
 				return fuse.Unnest(m), nil
 			}
 			return m, nil
 		},
 	}
-	if ofTable { // the planner compares the lists of the old and the new row; see change.Expand
+	// Over a table, the planner adds the comparison of the old and the new row's list; see
+	// change.Expand. Each element gets the key [key, position], which KeyMeans describes for checkpoints.
+	if ofTable {
 		compiled.Tables, compiled.Traits.Results = verb.RowByRow, verb.AnyResults
 		compiled.KeyMeans = cmp.Or(c.In.Made["key"], "key") + " and a position"
 	}

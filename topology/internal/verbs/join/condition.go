@@ -19,6 +19,8 @@ func (c *compiler) condition() {
 	if t := j.on.Type(); t != row.Bool && t != row.Any {
 		c.Errorf(a, "the expression is of type %s, expected a condition", t)
 	}
+	// On goes into the checkpoint, so that a restore can detect an edit of the condition. Only a table
+	// has earlier results that such an edit would leave out of date.
 	if j.makesTable() {
 		j.On = j.on.Source()
 	}
@@ -29,12 +31,12 @@ func (c *compiler) condition() {
 // timestamp that expressions see.
 func (o *output) matches(result *record.Record, pair [2]half) (bool, error) {
 	meets, err := o.meetsOn(result, pair)
-	if !meets || o.pairing.Pairs == nil {
+	if !meets || o.pairing.Pairs == nil { // Pairs is nil if there are no such filters
 		return meets, err
 	}
 
-	// The keys have matched even if a filter drops the pair, so the warning of watch.go does not
-	// apply.
+	// The keys have matched even if a filter drops the pair, so watch.go must not warn of a join
+	// whose keys never match.
 	o.noteMatch()
 	return o.pairing.Passes(pair[0], pair[1]), nil
 }

@@ -9,14 +9,18 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Each key and side of an interval join has a log beside its tree, with the same kind of
-// entries. The log takes the records that leave in the order in which they came, and that have no
-// result when they leave. It has one timer, for its first record. The tag of that timer is the side.
+// An interval join stores a record until nothing can match it any more. The record then leaves the
+// state. In a tree, each record needs a timer of its own for that. So each key and side also has a
+// log, which is an append-only list with the same kind of entries. It takes the records that leave
+// in the order in which they came, and that have no result when they leave. It needs only one timer,
+// for its first record. The tag of that timer is the side.
 //
-// The tree keeps the other records: those that may still be emitted as unmatched, those that are out
-// of order, and those behind a log that began with a wider join.between.
+// The tree keeps the other records: those that may still be emitted as unmatched, and those that are
+// out of order. It also takes new records if an edit has narrowed join.between, because the log
+// would keep them for the former, longer time.
 
-// logName plus the side is the name of a log. The name of a tree is the side.
+// logName separates logs from trees in the state. A byte after the join key names each of them. It is
+// the side (0 or 1) for a tree, and logName + side for a log.
 const logName = 2
 
 // logHead describes the log of one key and side. The zero value is an empty log.
@@ -42,7 +46,8 @@ func (h *intervalJoin) waitOf(side uint8) int64 {
 }
 
 // fitsLog reports whether r can wait in the log l of its key and side. r must need no handling as
-// unmatched when it leaves, and must not leave before the last record of the log.
+// unmatched when it leaves, and must not leave before the last record of the log. It would if its
+// event time is earlier, or if the log's records wait longer than join.between now demands.
 func (h *intervalJoin) fitsLog(l *logHead, r *record.Record, matched bool) bool {
 	return (matched || !h.tracksMatches(r.Side)) &&
 		h.waitOf(r.Side) >= l.wait && (l.records == 0 || r.Timestamp >= l.newest)
@@ -71,7 +76,8 @@ func (h *intervalJoin) trimLog(c *keyed.Call, side uint8) error {
 	}
 	l := &n.logs[side]
 	l.wait = max(l.wait, h.waitOf(side)) // join.between may have grown
-	// The records with event times up to expired can match no further record of the key.
+	// The key gets no further record up to the time QuietUntil.
+	// So the records with event times up to expired can match no further record of the key.
 	expired := c.QuietUntil() - l.wait
 	if l.records > 0 && l.newest <= expired && l.End-l.First <= maxDropped {
 		if err := h.log(c.Group, c.Key, side).Drop(&l.Extent); err != nil {

@@ -15,7 +15,8 @@ import (
 // empty. Timers emit the results that those rows have without a match, and the scan of the table
 // adds the matches. The two may interleave in any order.
 
-// unmatchedTag is the first byte in the tag of such a timer. The second is a treeName.
+// unmatchedTag is the first byte in the tag of such a timer. The second is a treeName, which tells
+// the side of the tree, and whether it has the rows with a null join key.
 const unmatchedTag = 7
 
 // RejoinedSide returns the side of the stream. ok is true if both the stored join and this one keep
@@ -32,8 +33,9 @@ func (s *State) RejoinedSide(stored verb.State) (side int, ok bool) {
 	return s.streamSide(), sameRows && was.Form == s.Form && was.Broadcast == s.Broadcast
 }
 
-// keepsWholeStream reports whether one stream meets one table on arrival, and no row expires.
-// A stream that is broadcast does not qualify, because KeepStream drops the counts of its rows.
+// keepsWholeStream reports whether one stream meets one table on arrival (not Ordered), and no row
+// expires. In a broadcast, the table must be the right side, which is the one that is copied. The
+// join also stores how many rows that side has, and KeepStream drops that count.
 func (s *State) keepsWholeStream() bool {
 	return s.Kind == regular && s.OfTable[verb.Left] != s.OfTable[verb.Right] &&
 		(!s.Broadcast || s.OfTable[verb.Right]) && !s.Ordered && !s.expires()
@@ -99,6 +101,8 @@ func (h *regularJoin) emitIfUnmatched(c *keyed.Call) error {
 	}
 
 	result := c.BlankAt(row.since)
+	// The first byte of the envelope tells whether the join key is null. c.Key is then a substitute
+	// for routing, which expressions must not see.
 	if row.wrapped[0]&nullKeyFlag != 0 {
 		result.Key = nil
 	}

@@ -30,6 +30,7 @@ func (s *State) standsAlone(side uint8, matches uint64) bool {
 }
 
 // counts reports whether a result depends on the number of matches that a row of the side has.
+// standsAlone tells only no match from some, so testing 0 and 1 covers all numbers.
 func (s *State) counts(side uint8) bool { return s.standsAlone(side, 0) || s.standsAlone(side, 1) }
 
 // results emits the results of a regular join.
@@ -108,6 +109,7 @@ func (o *results) emitAlone(c *keyed.Call, row *storedRow, had bool) (err error)
 	}
 
 	var value []byte
+	// row.Value is nil if the change has deleted the row.
 	if row.Value != nil && o.standsAlone(row.tree.side(), row.matches) {
 		o.beginResult(c, row, nil)
 		value, err = o.rowOrReject(c, &o.cause, row.with(half{}))
@@ -119,7 +121,8 @@ func (o *results) emitAlone(c *keyed.Call, row *storedRow, had bool) (err error)
 	return err
 }
 
-// put emits a row of the resulting table, or a tombstone. other may be nil.
+// put emits a row of the resulting table, or a tombstone. other may be nil. If a later step must
+// tell a replaced result from a deleted one (MarksMoves), the result is marked with o.part.
 func (o *results) put(c *keyed.Call, row, other *storedRow, value []byte) {
 	c.PassAs(o.key(c, row, other), value)
 	if o.ctx.MarksMoves {
@@ -134,8 +137,9 @@ func (o *results) forget(c *keyed.Call, row, other *storedRow) {
 	c.EmitTo(stage.Forget, result)
 }
 
-// key returns the key in the resulting table: a JSON list of the join key and both identities. For
-// a null join key, null and the key of the call take the first place.
+// key returns the key in the resulting table: a JSON list of the join key and both identities. A row
+// whose join key is null is routed by a substitute key (c.Key; see sideStep.send). Its list begins
+// with two elements in place of the join key: null, and that substitute.
 //
 // The join key is a part so that all changes of one result come from one subtask. If a row moves to
 // another join key, the deletions and the insertions then cannot overwrite each other.

@@ -8,8 +8,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// OnceVerb returns the definition of map_once. Over a table, map computes an old result again to take
-// it back. The results of map_once are stored instead, so they may depend on more than the row.
+// OnceVerb returns the definition of map_once. When a row of a table changes, map retracts the old
+// result by computing it again from the old row, so its result must depend on the row alone. map_once
+// stores its results instead, so they may also depend on the timestamp of the change, for example.
 func OnceVerb() verb.Verb {
 	return verb.Verb{
 		Property: verb.Property{
@@ -46,7 +47,8 @@ func compileOnce(c *verb.Compiler) verb.Compiled {
 	}
 }
 
-// unbuffered is an operator that holds neither records nor the watermark back.
+// unbuffered adds an Advance method that passes the watermark on at once. A verb with state and
+// verb.OnArrival must implement verb.Timed, even if it holds no records back, as here.
 type unbuffered struct{ verb.Operator }
 
 // Advance implements verb.Timed.

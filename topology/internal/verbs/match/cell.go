@@ -19,8 +19,8 @@ import (
 //
 // After that, an aggregate has its accumulator. A positional cell has a list of up to Offset+1 rows
 // of one column, each as sized.Append writes it, and its value is the element at Offset. For the
-// function last, the list begins with the newest record. For first, it has empty elements before
-// Offset.
+// function last, the list begins with the newest record. For first, it begins with the oldest. The
+// elements before Offset then only count records, and are empty because their values are never read.
 type Cell struct {
 	accumulate.Field
 	// Variable is empty if the cell covers all records of the match.
@@ -59,7 +59,7 @@ func (c Cell) same(other Cell) bool {
 
 // cellCodec reads and extends the bytes of one Cell. It belongs to one goroutine.
 type cellCodec struct {
-	// aggregate is nil for a positional cell, which has the other fields.
+	// aggregate is nil for a positional cell. Only such a cell uses schema, offset and last.
 	aggregate *accumulate.Accumulators
 	schema    row.Schema
 	offset    int
@@ -68,7 +68,7 @@ type cellCodec struct {
 }
 
 func newCellCodec(c Cell) (codec *cellCodec, err error) {
-	t, _ := row.ParseType(c.Type) // count() has none
+	t, _ := row.ParseType(c.Type) // fails for count(), which has no argument and so no type
 	codec = &cellCodec{offset: c.Offset, last: c.Function == "last"}
 	codec.schema.Columns = []row.Column{{Name: c.Name, Type: t}}
 	if !c.Positional {
@@ -119,8 +119,8 @@ func (c *cellCodec) appendAggregate(dst, cell []byte, value []row.Value) ([]byte
 	return append(dst[:start], added...), err
 }
 
-// merged returns a new cell with the records of the cell earlier, followed by those of the cell
-// later. It must not be called for a cell of the function first.
+// merged combines two cells that cover consecutive records into a new cell. It must not be called for
+// a cell of the function first, which does not keep the values before its offset.
 func (c *cellCodec) merged(earlier, later []byte) ([]byte, error) {
 	switch {
 	case len(earlier) == 0, len(later) == 0:

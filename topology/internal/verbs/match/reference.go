@@ -25,7 +25,8 @@ type reference struct {
 	index, cell int
 }
 
-// covers reports whether the records of a variable count towards r.
+// covers reports whether r reads the records that the given variable matches. A reference without a
+// variable, such as sum(amount), reads all records of the match.
 func (r *reference) covers(variable string) bool { return r.Variable == "" || r.Variable == variable }
 
 // skipsNulls maps first_value and last_value to the aggregates first and last, which skip nulls. In
@@ -56,8 +57,8 @@ func (c *formulaCompiler) call(a verb.Arg, site expression.CallSite) *reference 
 	case site.Name == "first", site.Name == "last":
 		return c.positionCall(inner, site)
 	}
-	// Any other call is compiled as an ordinary aggregate, without its variable. Spaces replace the
-	// removed text, so that the positions in error messages stay right.
+	// Any other call is compiled as an ordinary aggregate, so sum(up.price) as sum(price). Spaces
+	// replace the removed text, so that the positions in error messages stay right.
 	inner, variable := c.unqualify(inner)
 	call, head := a.Slice(site.Start, site.End), a.Text[site.Start:site.Open+1]
 	if name := skipsNulls[site.Name]; name != "" {
@@ -87,7 +88,8 @@ func (c *formulaCompiler) positionCall(inner verb.Arg, site expression.CallSite)
 	return c.position(inner, f, offset)
 }
 
-// position compiles the value of a in one record, counted from the first or the last.
+// position compiles a reference that evaluates the argument a on one matched record. from is the
+// function first or last, and offset is the distance of the record from that end.
 func (c *formulaCompiler) position(a verb.Arg, from accumulate.Function, offset int) *reference {
 	a, variable := c.unqualify(a)
 	a = a.Slice(len(a.Text)-len(strings.TrimLeftFunc(a.Text, unicode.IsSpace)), len(a.Text))

@@ -19,6 +19,7 @@ const partialTable, parkedTable = "partial", "parked"
 // State describes the stored state. The table "partial" has an entry for each key with runs, and
 // "parked" has one for each parked run, by key and number.
 type State struct {
+	// Resorter converts the sort keys of the queued records, if an edit changes how they are sorted.
 	top.Resorter
 
 	// Form is the version of the stored bytes. Pattern and Skip have the text of those options, and
@@ -52,16 +53,19 @@ func (p *plan) describe(pattern rowpattern.Pattern, section verb.Arg, input keye
 	return s
 }
 
-// steps returns nil for an invalid pattern, with which every entry counts as corrupt.
+// steps parses s.Pattern. It returns nil if the pattern is invalid. No stored run then has a valid
+// step, so decoding reports it as corrupt.
 func (s *State) steps() rowpattern.Pattern {
 	pattern, _ := rowpattern.Parse(rowpattern.Tokens(s.Pattern))
 	return pattern
 }
 
-// Waiting tells whether records wait for the watermark.
+// Waiting tells whether records wait for the watermark. The comparison of two pipelines uses it to
+// warn of edits that could lose or repeat such records.
 func (s *State) Waiting() ordering.Waiting { return ordering.Always.If(!s.Arrival) }
 
 // Closes reports whether a record from before the watermark would give wrong results.
+// dag.OperatorNode.Closes and inspect.ClosesTime test for this method.
 func (s *State) Closes() bool { return !s.Arrival }
 
 // Tables implements verb.State.
@@ -92,8 +96,8 @@ type shownRun struct {
 	Values   map[string]json.RawMessage `json:"values"`
 }
 
-// render shows the runs of one key for "weir state". Parked runs appear only as their number,
-// earlier_matches.
+// render shows the runs of one key for "weir state". Parked runs are not listed, but only counted
+// in the field earlier_matches.
 func (s *State) render(stored verb.Entry, _ verb.GroupValues) (_ verb.Rendered, err error) {
 	var e entry
 	steps := s.steps()

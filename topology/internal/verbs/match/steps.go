@@ -17,18 +17,20 @@ type patternStep struct {
 	// condition is an index of plan.conditions.
 	condition int
 	// greedy is true if no later step may take a record that this step can take. As in Flink, a
-	// greedy step never gives a record back, and the quantifier ? tries both ways.
+	// greedy step never gives a record back. A step with the quantifier ? is not greedy: one run takes
+	// the record there, and another skips the step.
 	greedy bool
 	// requiredFollows is true if a later step needs a record, and greedyFollows if one is greedy.
 	requiredFollows, greedyFollows bool
 }
 
 // stepsOf derives the facts of each step, from the last step to the first. It omits optional
-// reluctant steps at the end of the pattern.
+// reluctant steps at the end of the pattern, such as B*? in A B*?. The match is complete before such
+// a step, so it would never take a record.
 func stepsOf(pattern rowpattern.Pattern) (steps []patternStep) {
 	variables, required, greedy := pattern.Variables(), false, false
 	for _, s := range slices.Backward(pattern) {
-		if len(steps) == 0 && s.Reluctant && s.Min == 0 { // it would never take a record
+		if len(steps) == 0 && s.Reluctant && s.Min == 0 {
 			continue
 		}
 		next := patternStep{

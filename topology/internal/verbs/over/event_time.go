@@ -8,7 +8,7 @@ import (
 )
 
 // An edit may give the input event time or take it away. These methods tell the restore what that
-// means for the stored state.
+// means for the stored state. They implement dag.TimeNeutral and inspect.TTLRestarter.
 
 // HasEventTime reports whether the state is that of an input with event time.
 func (s *State) HasEventTime() bool { return s.Timed }
@@ -28,6 +28,9 @@ func (s *State) WithEventTime(timed bool) verb.State {
 }
 
 // RestartTTL returns the migration after which each key counts as used at the given time or later.
+// The restore applies it if Kafka timestamps replace the event times, because stored keys with old
+// event times would otherwise expire at once.
+//
 // The migration is zero without a TTL. It is also zero if a frame is a range with a duration,
 // because the results then depend on the stored times themselves.
 func (s *State) RestartTTL(at time.Time) verb.Migration {

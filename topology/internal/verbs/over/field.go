@@ -50,7 +50,7 @@ type read struct {
 	program *expression.Program
 }
 
-// program returns nil after an error.
+// program compiles the expression in arg. It returns nil after an error.
 func (c compiler) program(arg verb.Arg) *expression.Program {
 	p, _ := c.Expression(arg).(*expression.Program)
 	return p
@@ -159,7 +159,8 @@ func (f *field) compileFormula(text string) (means string, err error) {
 		site := o.AggregateCall
 		source, means = source+text[from:o.Start], means+text[from:o.Start]+o.means
 		site.Start, from = len(source), o.End
-		// The operand is replaced by a name such as _12, which needs room.
+		// CompileOverAggregates overwrites the operand in place with a name such as _12. A shorter
+		// operand is therefore padded with spaces to the length of that name.
 		source += fmt.Sprintf("%-*s", 1+len(strconv.Itoa(i)), text[o.Start:o.End])
 		site.End = len(source)
 		sites = append(sites, site)

@@ -11,8 +11,8 @@ import (
 )
 
 // Each function call of the verb, such as rank() or sum(amount), has a tracker. The tracker updates
-// a small stored value for each record of the key. If the frame slides, it also keeps a list of
-// items, the arguments that are still in the frame; see list.go.
+// a small stored value (track.value, called its value below) at each record of the key. If the frame
+// slides, it also keeps a list of items, the arguments that are still in the frame; see list.go.
 
 // tracker keeps the state of one call for the current key.
 type tracker interface {
@@ -20,8 +20,8 @@ type tracker interface {
 	add(c *keyed.Call, at place, v row.Value) error
 	// evict is called before the first item is removed from the call's frame.
 	evict(c *keyed.Call, payload []byte) error
-	// result sets into[0] to the result for the last record, unless the default applies. The result
-	// is valid until the next call.
+	// result sets into[0] to the result for the last record. If lag has no earlier record to read, it
+	// leaves into[0] alone, so that the default value applies. The result is valid until the next call.
 	result(c *keyed.Call, into []row.Value) error
 }
 
@@ -33,8 +33,9 @@ type place struct {
 	tied bool
 }
 
-// newTracker chooses the tracker of a call. An aggregate needs blocks only if its frame slides and
-// it cannot retract a value. The result is nil for lead, which only has waiting records.
+// newTracker chooses the tracker of a call. An aggregate that cannot retract a value, such as max,
+// needs the tracker blocks if its frame slides. That stores partial results for runs of items. The
+// result is nil for lead, which only has waiting records.
 func newTracker(ctx *verb.Context, c *call, f *frame) (tracker, error) {
 	switch {
 	case c.isRank():
@@ -98,7 +99,8 @@ func (r *ranking) result(_ *keyed.Call, into []row.Value) error {
 	return nil
 }
 
-// lagging tracks lag. Its value is the last argument, and its items are the offset-1 before that.
+// lagging tracks lag. Its value is the argument of the last record. Its items are the arguments of
+// the records before that one, at most offset - 1 of them.
 type lagging struct {
 	*frame
 	offset int64

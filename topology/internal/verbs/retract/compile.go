@@ -56,6 +56,7 @@ func Compile(c *verb.Compiler) verb.Compiled {
 	expiry.Final(c, ttl.Expires())
 
 	does := "aggregate " + accumulate.Describe(aggregates) + ", retracting old rows"
+	// A deadline is the option final_at, which gives the time at which a group becomes final.
 	if keys := ttl.State(); keys.HasDeadline() {
 		does += ", " + keys.DeadlineText()
 	} else if ttl.Expires() {
@@ -78,7 +79,8 @@ func Compile(c *verb.Compiler) verb.Compiled {
 		},
 		StateKind: Kind,
 		Does:      does,
-		// Only an operator that buffers records stores their values.
+		// With event time, changes wait in the state for the watermark. The operator then stores
+		// whole input values, and cannot declare OnlyExpressions.
 		OnlyExpressions: !timed, Time: ttl.TimeUse(), Tables: verb.Changes, MakesTable: true, MakesFinal: ttl.Expires(),
 		Traits: traits,
 		New: func(ctx *verb.Context) (verb.Operator, error) {
@@ -88,6 +90,7 @@ func Compile(c *verb.Compiler) verb.Compiled {
 			}
 			h.formulas = results.Evaluator()
 			h.formulas.Follow(ctx.Frame)
+			// With Merges, only the last result of each key before a barrier is needed; see open.go.
 			if ctx.Merges {
 				h.open = newOpenGroups(tables.MergeLimit(h.groups), ctx.IsDimension)
 			}
@@ -145,7 +148,8 @@ func hasEdge(fields accumulate.Fields) bool {
 	})
 }
 
-// Sorting implements ordering.Sorter.
+// Sorting implements ordering.Sorter. inStep is true because each result has the key and the due
+// time of the change that causes it.
 func (s *State) Sorting() (sorts, inStep bool) { return s.Timed, true }
 
 // Tables implements verb.State.
@@ -242,11 +246,14 @@ func readGroup(stored []byte) (g group, err error) {
 	return group{rows, final, accumulator, result}, err
 }
 
-// Requote replaces the text of each expression in the description.
+// Requote replaces the text of each expression in s. Before an edit is compared, package match uses
+// it to give equal expressions of the stored and the new State one spelling, so that a mere
+// respelling keeps the state.
 func (s *State) Requote(replace func(string) string) {
 	s.DeadlineState.Requote(replace)
 	s.Fields.Requote(replace)
 }
 
-// ListColumnsAs copies Formulas from other, which must describe the same columns.
+// ListColumnsAs copies Formulas from other. Package match calls it after Requote, for the same
+// purpose, if both states compute the same columns.
 func (s *State) ListColumnsAs(other verb.State) { s.Formulas = other.(*State).Formulas }

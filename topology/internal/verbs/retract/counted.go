@@ -21,8 +21,9 @@ import (
 //	percentile_cont as min, of the value as a float
 //	sorted lists    accumulate.AppendSortKey          rows (varint), JSON
 //
-// The accumulator has the number of keys for the distinct functions, and otherwise that of values.
-// sum_distinct and the distinct variances have the tree of count_distinct, and their own accumulators.
+// The group's accumulator has a count for the field. For a distinct function, that is the number of
+// different values. For the others, it is the number of rows with a value. sum_distinct and the
+// distinct variances use a tree like that of count_distinct, but have their own accumulators.
 type counted struct {
 	// column is the index of the field among the aggregates.
 	column   int
@@ -55,6 +56,7 @@ func newCounted(i int, column accumulate.Column, tree *btree.Tree, h *handler) *
 		arguments: h.arguments, notices: h.ctx.Notices,
 	}
 	f.percent, _ = strconv.ParseFloat(column.Parameter, 64) // Compile has checked the parameter
+	// The parameter of a sorted list is its limit, and no percentage.
 	if f.function.Sorts() {
 		f.limit = accumulate.ListLimit(int64(f.percent), h.ctx)
 	}
@@ -163,7 +165,8 @@ func (f *counted) result(c *keyed.Call, count int64) (result row.Value, err erro
 		}
 	}
 
-	rank := accumulate.Rank(f.percent, count) // 0 for min and max
+	// min and max get here only if the first entry has no rows, as in an empty tree. Their rank is 0.
+	rank := accumulate.Rank(f.percent, count)
 	err = f.tree.SelectKey(c.Group, c.Key, f.name).Scan(nil, func(e btree.Entry) (more bool, err error) {
 		rows, n := binary.Varint(e.Value)
 		if n <= 0 {

@@ -10,11 +10,12 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// edge is a field with the function first or last. Among the values that a group has now, first is
-// the one that it has had for the longest time, and last is the one that was added most recently.
+// edge is a field with the function first or last. Among the values that a group has now, first()
+// returns the one that it has had for the longest time, and last() the one added most recently.
 //
-// The values stand in a line, whose front is the result. first adds a new value at the back, and
-// last moves each added value to the front. A place in the line is a big-endian uint64.
+// The values are kept in a sequence, called the line, whose front is the result. For first(), a new
+// value goes to the back. For last(), each added value moves to the front. A place in the line is a
+// big-endian uint64. The field has two B+ trees in each group, with these entries:
 //
 //	tree    key                  value
 //	line    place                row.Value.PutFixed, text
@@ -27,6 +28,7 @@ type edge struct {
 	last   bool
 	tree   *btree.Tree
 	// lineName and indexName tell the two trees of this field from the other trees of a group.
+	// Both encode column, to which indexName adds the offset bestTrees.
 	lineName, indexName []byte
 	// before and after are the values of the current change as the trees have them, or empty for null.
 	before, after []byte
@@ -109,7 +111,7 @@ func (f *edge) setRows(c *keyed.Call, value, place []byte, rows int64) error {
 	return f.index(c).Put(btree.Entry{Key: value, Value: f.buf})
 }
 
-// add counts one more row with a value. For first, a known value keeps its place in the line.
+// add counts one more row with a value. For first(), a known value keeps its place in the line.
 func (f *edge) add(c *keyed.Call, value []byte) error {
 	place, rows, err := f.find(c, value)
 	switch {
@@ -132,7 +134,7 @@ func (f *edge) add(c *keyed.Call, value []byte) error {
 	return f.setRows(c, value, place, rows+1)
 }
 
-// newPlace returns the place before the front of the line for last, and behind its back for first.
+// newPlace returns the place before the front of the line for last(), and behind its back for first().
 // An empty line starts in the middle of the range, so that it can grow either way.
 func (f *edge) newPlace(c *keyed.Call) (place []byte, err error) {
 	var neighbor btree.Entry

@@ -27,6 +27,7 @@ func (h *handler) makeFinal(c *keyed.Call, r *record.Record, value []byte) error
 
 	values, rejected := h.evaluate(r, value)
 	// A row that cannot be evaluated was rejected when it was new, so it is not in the group.
+	// The count of final rows must not exceed that of all rows.
 	if rejected == nil && h.group.final < h.group.rows {
 		if err := h.countFinal(c, values); err != nil {
 			return err
@@ -65,9 +66,10 @@ func (h *handler) countFinal(c *keyed.Call, values []row.Value) error {
 	return h.keys.Recheck(c)
 }
 
-// endStep emits a result that earlier changes have left to a final change. Of the changes of a key
-// with one due time, only the last emits a result. If that is a final change, it must emit the
-// result of those before it, unless the row has stayed the same.
+// endStep emits the group's result after a final change, if that is still needed. A step is the
+// changes of one key with the same due time, and only its last change emits a result. A final change
+// does not alter the result. But if it is the last of its step, it must emit the result of the
+// changes before it, or that result would be lost. A result that equals the last one is left out.
 func (h *handler) endStep(c *keyed.Call, r *record.Record) error {
 	last, err := c.LastOfStep()
 	if err != nil || !last {
@@ -120,9 +122,12 @@ func (h *handler) expire(c *keyed.Call) error {
 	return h.groups.Delete(c.Group, c.Key)
 }
 
-// bestTrees plus the index of a column names the second tree of a field. For min and max, the only
-// entry of that tree has an empty key, and as its value the key of the best final value in the
-// first tree. For first and last, the second tree is the index; see edge.
+// bestTrees is the base for the names of second trees. A field has its values in a tree that is named
+// by the index of its column. It may have a second tree, named bestTrees + that index.
+//
+// For min and max, the second tree has one entry, with an empty key. Its value is the key that the
+// best final value has in the first tree. Best means least for min, and greatest for max. For first
+// and last, the second tree is an index of the first; see edge.
 const bestTrees = 1 << 30
 
 func (f *counted) bestTree(c *keyed.Call) *btree.Tree {
@@ -130,8 +135,8 @@ func (f *counted) bestTree(c *keyed.Call) *btree.Tree {
 }
 
 // keepBest handles a row with the value v that has become final. min and max need only the best
-// final value, so the worse of v and the best one so far loses its row in the tree. Other functions
-// keep all values.
+// final value. keepBest compares v with the best one so far, and removes one occurrence of the worse
+// of the two from the tree. Other functions keep all values.
 func (f *counted) keepBest(c *keyed.Call, v row.Value) error {
 	if f.function != accumulate.Min && f.function != accumulate.Max || v.IsNull() {
 		return nil

@@ -29,8 +29,9 @@ type handler struct {
 	accumulators *accumulate.Accumulators
 	formulas     *accumulate.Evaluator
 	counted      []*counted
-	// folded are the sums and variances of distinct values. Their trees only tell whether a value
-	// is new or gone, and their results come from the accumulator.
+	// folded are the fields that sum distinct values, or take their variance. Their trees count the
+	// rows of each value, only to tell when a value first appears or is gone. Their results come from
+	// the accumulator.
 	folded []*counted
 	edges  []*edge
 	// open has the groups whose results wait for the barrier (open.go). It is nil if each change
@@ -45,9 +46,10 @@ type handler struct {
 	buf     []byte
 }
 
-// newHandler opens the tables, and sorts the fields by how they retract. A field whose result comes
-// from a tree gets the accumulator of count_distinct, which is only a number that Add and Retract
-// leave alone.
+// newHandler opens the tables, and divides the fields into edges, folded and counted fields, and
+// those that need only the accumulator. A field whose result comes from a tree gets the accumulator
+// of count_distinct as a placeholder: that is only a number, which Accumulators.Add and
+// Accumulators.Retract leave alone.
 func newHandler(ctx *verb.Context, columns accumulate.Columns, ttl expiry.TTL) (h *handler, err error) {
 	h = &handler{ctx: ctx, arguments: columns.Bind(ctx), results: make([]row.Value, len(columns))}
 	if h.groups, err = ctx.Table(groupsTable); err != nil {
@@ -106,7 +108,8 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 
 // change takes the row before out of its group, and adds the row after. Either may be nil. If the
 // group may stay open in memory (open.go), its result waits for the barrier. Otherwise the group is
-// stored, and the last change of each due time emits its result.
+// stored. If several changes of the key have the same due time, only the last one (LastOfStep)
+// emits the result.
 func (h *handler) change(c *keyed.Call, r *record.Record, before, after []byte) error {
 	last, err := c.LastOfStep()
 	if err != nil {
@@ -167,7 +170,8 @@ func (h *handler) load(c *keyed.Call) error {
 }
 
 // apply adds a row with weight 1, and retracts it with weight -1. A row that was rejected when it was
-// new fails in the same way when it is old, which cancels its error.
+// new fails in the same way when it is old, which cancels its error. A row that an old release
+// rejected, but that is valid now, was never added and so is not retracted; see lacksRow.
 func (h *handler) apply(c *keyed.Call, r *record.Record, value []byte, weight int64) error {
 	if value == nil {
 		return nil
@@ -212,7 +216,8 @@ func (h *handler) apply(c *keyed.Call, r *record.Record, value []byte, weight in
 	return nil
 }
 
-// fold changes the accumulator of the group. A folded field skips a value that another row has too.
+// fold changes the accumulator of the group. A field in h.folded counts each distinct value once, so
+// it gets null in place of a value that another row of the group has too.
 func (h *handler) fold(c *keyed.Call, values []row.Value, weight int64) (err error) {
 	for _, field := range h.folded {
 		added, err := field.add(c, values[field.column], weight)

@@ -15,7 +15,7 @@ import (
 
 // openGroup is a group that has changed since the last barrier.
 type openGroup struct {
-	// group has no result.
+	// group has the counts and the accumulator. Its result stays nil until it is emitted.
 	group
 	// cause is a copy of the last change. The bytes of its key, value and headers are in the field
 	// memory.
@@ -44,7 +44,8 @@ func (g *openGroup) update(state *group, r *record.Record) {
 
 	headers := g.cause.Headers[:0]
 	g.cause, g.memory = *r, g.memory[:0]
-	g.cause.Key, g.cause.Value, g.cause.Stamp = g.keep(r.Key), g.keep(r.Value), nil // nothing sorts the result
+	// The stamp serves only for sorting by time, and no step sorts these results.
+	g.cause.Key, g.cause.Value, g.cause.Stamp = g.keep(r.Key), g.keep(r.Value), nil
 	for _, h := range r.Headers {
 		headers = append(headers, record.Header{Key: g.keep(h.Key), Value: g.keep(h.Value)})
 	}
@@ -60,17 +61,18 @@ func (g *openGroup) keep(view []byte) []byte {
 	return g.memory[at:len(g.memory):len(g.memory)]
 }
 
-// openGroups has the groups in the order of their first change. A nil value opens none.
+// openGroups has the groups in the order of their first change. A nil *openGroups is valid, and
+// never lets a group stay open.
 type openGroups struct {
 	list  []*openGroup
 	index *keyindex.Index
 	// Once bytes reaches limit, all groups are stored and emitted. Until the batch ends, each change
 	// then closes its group.
 	bytes, limit int
-	// flushed is the number of groups at the start of the list that next has closed.
+	// flushed is the number of groups at the start of the list that the method next has closed.
 	flushed int
-	// passesFirst is true if the first row of a group is emitted at once; see
-	// verb.Context.IsDimension.
+	// passesFirst is true if the first row of a group is emitted at once, because a join
+	// downstream would otherwise lack it until the barrier; see verb.Context.IsDimension.
 	passesFirst bool
 }
 
@@ -143,7 +145,8 @@ func (all *openGroups) next() *openGroup {
 		}
 	}
 
-	// The list is already empty when the same barrier asks for the second time.
+	// One barrier can get here twice. The list is empty the second time, and clearing its capacity
+	// again would drop the groups that add is meant to reuse.
 	if len(all.list) > 0 {
 		clear(all.list[len(all.list):cap(all.list)])
 		all.list, all.bytes, all.flushed = all.list[:0], 0, 0

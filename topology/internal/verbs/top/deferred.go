@@ -17,18 +17,21 @@ import (
 // further ones are deferred: they wait in memory. The insertion and the deletion of one row cancel
 // out there. Only the remaining changes become JSON, and reach the tree in the order of their keys.
 // They are stored before the list needs them, and at each barrier.
+//
+// A row is "below the list" if it ranks worse than the list's last row. Its key in the tree is then
+// greater, because the best rows sort first.
 const (
 	// These are the bounds of retracting.deferredLimit.
 	leastDeferredBytes, maxDeferredBytes = 256 << 10, 4 << 20
-	// A row counts deferredRowBytes, its rank and its value.
+	// deferredRowBytes is the memory that a deferred row takes besides its rank and its value.
 	deferredRowBytes = 64
 	// busyChanges is the number of changes below a list that go to its tree at once, before the
 	// list counts as busy. limits.go tells where a list ends.
 	busyChanges = 16
 )
 
-// recount is the effect of some changes on the number of equal rows. The removals come first, and do
-// nothing once no row is left.
+// recount is the effect of some changes on one entry of the tree, which stores equal rows once, with
+// their number. The removals apply first, and cannot take that number below 0.
 type recount struct{ removed, added uint64 }
 
 // then returns the effect of c and a later recount.
@@ -66,8 +69,8 @@ type deferred struct {
 	index *keyindex.Index
 	// memory has the ranks and the values of rows.
 	memory []byte
-	// best is a lower bound for the keys that these rows have in the tree. While it lies below the
-	// list, the list can be read without them.
+	// best is a lower bound for the keys that these rows have in the tree. While even that key
+	// ranks worse than the list's last row, the list can be read without them.
 	best []byte
 }
 
@@ -106,7 +109,9 @@ func (d *deferred) add(key []byte, rankSize int, value []byte, c recount) (size 
 }
 
 // store applies the changes to the selected tree in the order of their ranks. part collects about
-// leastDeferredBytes of them at a time, and never splits a rank. d cannot be used afterwards.
+// leastDeferredBytes of them at a time, to limit the memory for their JSON. Rows of one rank stay in
+// one part, because only their JSON decides their order and whether they are equal. d cannot be used
+// afterwards.
 func (d *deferred) store(tree *btree.Tree, values *keyed.Writer, part *treeChanges) error {
 	rows := slices.DeleteFunc(d.rows, func(r deferredRow) bool { return r.recount == recount{} })
 	slices.SortFunc(rows, func(a, b deferredRow) int { return bytes.Compare(d.rank(a), d.rank(b)) })
@@ -128,7 +133,8 @@ func (d *deferred) store(tree *btree.Tree, values *keyed.Writer, part *treeChang
 // treeChanges has some deferred changes in the form of the tree.
 type treeChanges struct {
 	rows []treeChange
-	// memory has the keys and the texts. Views stay valid when it grows.
+	// memory has the keys and the texts of rows. If append moves it, the slices in rows still point to
+	// the old array, and so stay valid.
 	memory []byte
 	// These are scratch memory.
 	keys    [][]byte
@@ -212,7 +218,8 @@ func (h *retracting) storeAllDeferred() (err error) {
 	return err
 }
 
-// Barrier implements verb.Operator.
+// Barrier implements verb.Operator. It first stores all deferred changes, which the checkpoint would
+// otherwise lack.
 func (o tableOperator) Barrier(n record.CheckpointID, b *record.Batch) (more bool, err error) {
 	if err := o.handler.storeAllDeferred(); err != nil {
 		return false, err

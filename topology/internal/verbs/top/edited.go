@@ -16,12 +16,14 @@ import (
 // EmitsRows reports whether the operator has top.output: rows.
 func (s *State) EmitsRows() bool { return s.Rows }
 
-// RanksSeveral reports whether the keys of those rows end with a slot.
+// RanksSeveral reports whether the operator has top.output: rows, and a list can have more than one
+// row. The key of each result then ends with a slot.
 func (s *State) RanksSeveral() bool { return s.Several }
 
 // EditsAsAggregate reports whether an edit can treat the operator like an aggregate, because it
-// holds just the last row of each key of a stream. That is so for top.latest, and for the last row
-// by time with a TTL.
+// holds just the last row of each key of a stream. That is so for top.latest, with which each
+// record replaces the row of its key. It is also so for the last row by time with a TTL: a packed
+// list of one row (!Several) whose top.by reads the offset. Earlier releases ran these as aggregates.
 func (s *State) EditsAsAggregate() bool {
 	return s.Latest || s.Packed && !s.Several && s.ByOffset && s.HasTTL()
 }
@@ -36,10 +38,12 @@ func (s *State) startsTTL(was *State) bool {
 	return s.Packed && !s.Several && s.HasTTL() && !was.Expires
 }
 
-// endsTTL reports whether an edit takes the TTL from the stored lists.
+// endsTTL reports whether an edit removes the TTL of packed lists. Expires is true with ttl or with
+// final_at, so replacing the former by the latter does not count.
 func (s *State) endsTTL(was *State) bool { return s.Packed && was.HasTTL() && !s.Expires }
 
-// withoutTTL returns only the lists and the waiting records among the entries of packed lists.
+// withoutTTL filters the stored entries of a top with packed lists. It keeps the lists, and the
+// records that wait for the watermark. It drops the rest, such as the timers of the TTL.
 func withoutTTL(stored keyed.Entries, groups int) keyed.Entries {
 	return func(visit func(verb.Entry) error) error {
 		unchanged := func(r *record.Record) ([]byte, error) { return r.Value, nil }
@@ -60,7 +64,8 @@ func withoutTTL(stored keyed.Entries, groups int) keyed.Entries {
 // renumbers reports whether an edit changes the keys of the results from slots to positions.
 func (s *State) renumbers(was *State) bool { return was.Slots && !s.Slots }
 
-// StartsSlots reports whether s has Slots, and differs from the stored state only in that.
+// StartsSlots reports whether the only change from the stored description is that the keys of the
+// results now end with a slot instead of a position.
 func (s *State) StartsSlots(stored verb.State) bool {
 	byPosition := *s
 	byPosition.Slots = false

@@ -13,13 +13,13 @@ import (
 )
 
 // keeper is the handler for a stream whose lists are each packed into one entry; see
-// packed_list.go. It applies a run of records to decoded lists in memory. Finish then emits the
-// changed rows, and stores each list once.
+// packed_list.go. It applies the records of a batch to decoded lists in memory. Finish then emits
+// the changed rows, and stores each list once.
 type keeper struct {
 	*ranking
 	table verb.Table
-	// written tells, for each column, whether it reaches a sink that writes only net changes. It is
-	// nil if the readers need every update.
+	// written tells, for each column, whether it reaches a sink that writes only net changes, that
+	// is, the last version of each row in a checkpoint. It is nil if the readers need every update.
 	written []bool
 	// open and updates are the work that Finish completes.
 	open    *openLists
@@ -82,8 +82,8 @@ func (h *keeper) Read(c *keyed.Call, r *record.Record) error {
 
 func (h *keeper) apply(c *keyed.Call, r *record.Record) error { return step.Fatal(h.offer(c, r)) }
 
-// expire removes the list of the key. If its results become final, it first declares that for each
-// slot.
+// expire removes the list of the key. With h.final, it first tells the readers that each row of the
+// list is final, which means that it stays in the results and can no longer change.
 func (h *keeper) expire(c *keyed.Call) error {
 	if h.final {
 		entry, _, err := h.table.Get(c.Group, c.Key)
@@ -153,7 +153,9 @@ func (h *keeper) openList(c *keyed.Call) (*openList, error) {
 	return h.open.open(place, c.Group, c.Key, entry)
 }
 
-// load returns the entry of the key. It first renumbers the rows if an edit has asked for positions.
+// load returns the entry of the key. An edit of top.row_key can switch the keys of the results from
+// slots, which stay with a row, to positions. If the entry is from before such an edit, load first
+// emits the rows whose key changes, and stores the entry without its slots.
 func (h *keeper) load(c *keyed.Call) ([]byte, error) {
 	entry, _, err := h.table.Get(c.Group, c.Key)
 	// Only an entry with stored slots needs renumbering, and only if rows are keyed by position.

@@ -14,10 +14,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// SQL jobs of release 23b9540 give the results of a join the key of their sink with a top-1. With
-// top.latest, such an operator does the work of the verb last_row: of several rows with one key,
-// the one that has changed last wins. Its stored rows and its description stay the same, so those
-// jobs continue.
+// The results of a join often need another key for their sink. Today the verb last_row does that,
+// but release 23b9540 compiled SQL jobs to a top with n: 1 for it. With top.latest, such an
+// operator does the work of the verb last_row: of several rows with one key, the one that has
+// changed last wins. Its stored rows and the text that describes it in checkpoints (Does) stay the
+// same, so those jobs keep their state after an upgrade.
 
 const latestKey = "latest"
 
@@ -70,9 +71,9 @@ func compileWithLatest(c *verb.Compiler) verb.Compiled {
 	}
 }
 
-// CarryFinal converts a final row that top.latest has stored to the columns of an edited input. It
-// also returns the result that the row gives: the row itself with output: rows, and otherwise a
-// list of that row.
+// CarryFinal implements action.FinalCarrier. It converts a final row that top.latest has stored to
+// the columns of an edited input. It also returns the result that the row gives: the row itself
+// with output: rows, and otherwise a list of that row.
 func (s *State) CarryFinal(in *keyed.Reshaping, stored []byte) (converted, result []byte, err error) {
 	if in.Changes() {
 		if stored, err = in.AppendObject(nil, stored); err != nil {

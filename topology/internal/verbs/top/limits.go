@@ -8,8 +8,9 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Over a table, most changes concern rows that are too low to be in the list of their key. This
-// file caches the position of each list's last row, so that such a change is recognized by one
+// Over a table, the tree of a key has all its rows, and the list is only the best of them. Most
+// changes concern rows that are below the list, which means that they rank too low to be in it.
+// This file caches the tree key of each list's last row, so that such a change is recognized by one
 // comparison. deferred.go then collects those changes in memory.
 
 // The cache has cachedLimits entries, each of at most maxLimitBytes.
@@ -24,11 +25,14 @@ type limit struct {
 	// list is the record key of the list, cut to maxLimitBytes, and group is its key group.
 	list  []byte
 	group record.KeyGroup
-	// used is the value of retracting.calls when this entry was last used, and 0 if it never was.
+	// used tells when this entry was last used, as a value of the handler's counter
+	// retracting.calls. It is 0 if the entry was never used.
 	used uint64
 	// last is a key in the tree after which no row is in the list. It is empty if that is unknown.
 	last []byte
-	// deferred is nil, or has only keys after last. changesBelow counts up to busyChanges.
+	// deferred has the changes that are collected in memory and not yet in the tree, or is nil. All
+	// of them sort after last. changesBelow counts the changes below the list that went straight to
+	// the tree. Once it reaches busyChanges, further ones are deferred.
 	deferred     *deferred
 	changesBelow int
 }

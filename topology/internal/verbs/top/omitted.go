@@ -30,9 +30,12 @@ func (o *omittedRows) noteRetracted(key, text []byte) {
 }
 
 // rowsOfSlot returns the whole text of row i in the old listing (was), and of row j in the new one
-// (is). A row beyond the end is nil. If a listing may omit texts, two rows with the same key in the
-// tree are compared without reading them: both results are nil, unless the results show the place
-// and that has changed.
+// (is). A row beyond the end is nil.
+//
+// Only the listing of a list that is bounded by bytes (byBytes) omits texts. There, two rows with
+// the same key in the tree are the same row, so rowsOfSlot saves the reads and returns nil for
+// both, which means no change. The exception is a row whose place has changed, if the results
+// include the place.
 func (k *ranking) rowsOfSlot(was *listing, i int, is *listing, j int) (before, after []byte, err error) {
 	before, after = was.row(i), is.row(j)
 	if !k.byBytes {

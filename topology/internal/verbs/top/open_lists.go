@@ -27,7 +27,8 @@ type openLists struct {
 	lists []openList
 	// rows includes those that have left their lists.
 	rows []openRow
-	// memory has the bytes of lists and rows. Views stay valid when it grows.
+	// memory has the bytes of lists and rows. Slices of it stay valid when it grows, because they
+	// keep the old array.
 	memory []byte
 	// entry is scratch memory.
 	entry []byte
@@ -50,7 +51,8 @@ type openList struct {
 // openRow is a row of an open list. A new row is encoded only when that is needed.
 type openRow struct {
 	candidate
-	// from has the value while candidate.row is nil.
+	// from is the input record of a new row, and nil for a row that was read from the state.
+	// candidate.row stays nil until pack encodes the value of that record.
 	from *record.Record
 }
 
@@ -79,7 +81,8 @@ func (o *openLists) open(place keyindex.Place, group record.KeyGroup, key, entry
 	return l, l.slots.read(slots, count)
 }
 
-// countBeaten returns the number of rows in l that are worse than c. They are then among l.members.
+// countBeaten returns the number of rows in l that are worse than c. It decodes those rows into
+// l.members, if they are not there yet.
 func (o *openLists) countBeaten(l *openList, c *candidate) (beaten int, err error) {
 	for ; beaten < l.count; beaten++ {
 		if beaten == len(l.members) {
@@ -116,7 +119,8 @@ func (l *openList) rowAt(position int) int {
 	return l.members[l.count-position]
 }
 
-// insert puts a row above the beaten ones. A list that has n rows loses the worst one.
+// insert adds a row to the list. beaten is the number of rows that are worse, from countBeaten. A
+// list that already has n rows loses the worst one, so beaten must then be at least 1.
 func (l *openList) insert(row, beaten, n int) {
 	if l.count < n {
 		l.members = slices.Insert(l.members, beaten, row)

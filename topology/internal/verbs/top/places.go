@@ -15,8 +15,8 @@ const (
 	denseTies = "dense_rank"
 )
 
-// With top.output: rows, a list with ties may have maxTiedBytes. Each change reads the whole list, so
-// a row counts at least leastTiedBytes.
+// With top.output: rows, a list with ties may have maxTiedBytes. Each change reads the whole list,
+// so the number of rows must be limited too. For that, a row counts as at least leastTiedBytes.
 const (
 	maxTiedBytes, leastTiedBytes = 32 << 20, 1 << 10
 	maxTiedRows                  = maxTiedBytes / leastTiedBytes
@@ -47,8 +47,9 @@ func (p *places) restart() { p.rows, p.size, p.place, p.rank = 0, 0, 0, p.rank[:
 
 // admits reports whether the next row belongs to the list, and counts it if so. key is its key in
 // the tree, and text is the row. A row with the rank of the previous one shares its place if ties
-// are shared. admits accepts one row beyond the bound on rows or bytes, so that the stored rows
-// show an overflow.
+// are shared. admits accepts one row beyond the bound on rows or bytes, so that this extra row is
+// stored. A later pass over the stored rows then finds that the list has overflowed, and can report
+// the error.
 func (p *places) admits(key, text []byte) bool {
 	if !p.shared {
 		p.place = p.rows + 1
@@ -86,8 +87,9 @@ func rankSize(key []byte, terms []term) int {
 	const exponentSize = 8
 	rest := key
 	for i := 0; i < len(terms) && len(rest) > 0; i++ {
-		// zero is the byte that ends a number, and two of them end a text. It is inverted with the
-		// rest of a descending term, and once more in a negative number.
+		// A term starts with a byte for its kind. A number ends with a zero byte, and a text with
+		// two. The bytes of a descending term are inverted unless it is null, and those after the
+		// kind of a negative number are inverted once more. zero is what the zero byte has become.
 		var zero byte
 		if terms[i].descending {
 			zero = ^zero

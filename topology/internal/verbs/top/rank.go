@@ -61,9 +61,9 @@ func newRanking(ctx *verb.Context, s settings, state *State) (*ranking, error) {
 	return r, err
 }
 
-// appendRank appends bytes that sort as by orders the rows, best first. No rank is the beginning of
-// another. It refuses a row that is too large whatever its rank is, so that the order of arrival
-// does not decide which rows are refused.
+// appendRank appends the rank of r: bytes that sort in the order of top.by, best first. No rank is
+// a prefix of another. appendRank refuses a row that is too large even if it would not enter the
+// list. Otherwise the order of arrival would decide which rows are refused.
 func (k *ranking) appendRank(dst []byte, r *record.Record) ([]byte, error) {
 	if err := k.checkKey(r.Key); err != nil {
 		return nil, err
@@ -83,7 +83,8 @@ func (k *ranking) appendRank(dst []byte, r *record.Record) ([]byte, error) {
 			k.watches[i].Observe(v.Text(), p.Source(), k.ctx.Notices)
 		}
 	}
-	// With ties, a list that is bounded by its number of rows can have maxRows, whatever n is.
+	// With ties (shared), a list can grow beyond n to maxRows rows. Unless its bytes are limited
+	// directly (byBytes), each row must be so small that maxRows of them fit.
 	if size, limit := len(r.Value)+len(dst)-start, maxListBytes/maxRows; k.shared && !k.byBytes && size > limit {
 		return nil, fmt.Errorf("the row and the values that rank it have %d bytes, and the limit with ties is %d; "+
 			"remove fields", size, limit)
@@ -104,8 +105,8 @@ func (k *ranking) rowLimit() int {
 	return min(maxRowBytes, maxListBytes/k.n)
 }
 
-// The first byte of a term. A descending term has all its bytes inverted, so nullTerm sorts after
-// the others in both directions.
+// The first byte of a term. A descending term has all its bytes inverted, except that nullTerm is
+// never inverted. So null sorts last in both directions.
 const (
 	falseTerm byte = iota + 1
 	trueTerm
@@ -129,6 +130,8 @@ func appendTerm(dst []byte, v row.Value, descending bool) ([]byte, error) {
 			dst[start] = trueTerm
 		}
 	case row.IsInt:
+		// appendPositive is a faster way to the same bytes, for positive integers of up to 16
+		// digits.
 		if n := v.Int(); n > 0 && n < wordLimit*wordLimit {
 			return appendPositive(dst, uint64(n), descending), nil
 		}

@@ -15,8 +15,9 @@ import (
 // An edit may change n, the length of the lists. A smaller n is harmless. With a larger one, the
 // stored lists lack the rows that they have discarded, so this file warns of that.
 
-// CompareArgument reports whether the state continues when the argument at path changes from its
-// old text (was) to a new one (is), and how. Only n may change. Over a table that is refused,
+// CompareArgument is called by package verbstate when an edit changes the argument at path from its
+// old text (was) to a new one (is). ok reports whether the job can keep its state, and c has the
+// notes, the warnings and the migration for that. Only n may change. Over a table that is refused,
 // because a key without further changes would keep its result of the old length. It is also refused
 // with top.output: changes or rows, whose readers would keep the old positions.
 func (s *State) CompareArgument(path, was, is string, terms scriptnames.Terms) (c verb.Comparison, ok bool) {
@@ -49,6 +50,8 @@ func liftCutoffs(e verb.Entry) (value []byte, keep bool, err error) {
 		}
 		return slices.Concat(dst, cell[:cutoffAt], bytes.Repeat([]byte{0xff}, cutoffSize)), nil
 	}
+	// Without a window, the entry is the cell itself. With one, the cells are inside the window's
+	// entries.
 	if e.Table == listsTable {
 		value, err = lift(nil, e.Value)
 	} else {

@@ -10,15 +10,19 @@ import (
 )
 
 // The verbs that sort records by then_by store a sort key with each buffered record. If an edit
-// changes the first entry of that list, the restore rewrites the stored keys with this conversion.
+// changes the first entry of then_by, the restore rewrites the stored keys with this conversion.
 
 var errSortKey = errors.New("the sort key of a buffered record is corrupt")
 
-// Resorter is embedded in the state of each verb that uses SortKey.OfRecords.
+// Resorter is embedded in the state of each verb that uses SortKey.OfRecords. Package verbstate
+// looks for its method Resort when it compares an edited pipeline with the stored one, and accepts
+// such an edit only if the method exists.
 type Resorter struct{}
 
-// Resort returns the conversion for a SortKey whose first entry, an ascending string, comes, goes or changes.
-// had is true if the stored keys have that entry. column is the new entry, or "".
+// Resort returns the conversion of stored sort keys for an edit that adds, removes or changes the
+// first entry of a SortKey. That entry must be an ascending string. had is true if the stored keys
+// start with such an entry, which is then removed. column names the column whose value is put
+// first, or is "" for none.
 func (Resorter) Resort(had bool, schema row.Schema, column string) keyed.Resort {
 	return func(dst, stored, value []byte) (_ []byte, err error) {
 		if had {

@@ -17,6 +17,7 @@ import (
 
 // settings are the compiled options of an operator. Each subtask has its own copy.
 type settings struct {
+	// places has n, the terms of top.by, and the rules for ties.
 	places
 	// placeField is the name of the field that gets a row's place (the option top.place_as), as a
 	// JSON string, or nil.
@@ -25,8 +26,8 @@ type settings struct {
 	changes bool
 	// asRows is true for top.output: rows. several is then true if a list can have more than one
 	// row, and keepsSlots if a row keeps its key when its position changes. latest is true for
-	// top.latest over a stream. If the lists close, State records none of these, because the stored
-	// rows do not depend on the form of the results.
+	// top.latest over a stream. If the lists close, the description of the state (State) omits
+	// these four options, because the stored rows then do not depend on the form of the results.
 	asRows, several, keepsSlots, latest bool
 	// until is nil without top.until.
 	until *verb.Expression
@@ -112,8 +113,9 @@ func (s *settings) compileRows(c *verb.Compiler) {
 	closes := s.until != nil || c.Args.Get(window.Option).Given()
 	// A list that closes is emitted once, so its rows have no earlier keys to keep.
 	s.keepsSlots = s.several && !closes && rowKey.Text != positionKeys
-	// Here a change emits only some rows of a list with ties, and never the whole list. The list
-	// may therefore exceed maxRows, and is bounded by its bytes.
+	// With output: rows, a list that does not close is never emitted as a whole, but only row by
+	// row. With ties, such a list may therefore exceed maxRows, and is bounded by its bytes
+	// instead.
 	s.byBytes = s.asRows && !closes && s.shared
 	s.latest = s.asRows && !c.In.Table && arg.Get(latestKey).Given()
 

@@ -14,9 +14,10 @@ import (
 // shortRows is the greatest n for which the fast path is tried.
 const shortRows = 64
 
-// enterShort offers the current row, which has passed the list's cutoff, to such a list without
-// ties. It leaves the same state as the general path, enterLong. listed reports whether the row has
-// entered. done is false for any other list, and nothing has changed then.
+// enterShort tries to add the current row, which has passed the list's cutoff, to its list. It
+// handles only a list that is a single leaf, and only if equal rows do not share a place
+// (h.shared). It leaves the same state as the general path, enterLong. listed reports whether the
+// row has entered. done is false for any other list, and nothing has changed then.
 func (h *running) enterShort(p *window.Pane, cell []byte) (done, listed bool, err error) {
 	count, added := binary.BigEndian.Uint64(cell), binary.BigEndian.Uint64(cell[addedAt:])
 	// A list has more than n rows if an edit has lowered n. The general path cuts it.
@@ -53,9 +54,9 @@ func (h *running) enterShort(p *window.Pane, cell []byte) (done, listed bool, er
 	return true, true, step.Fatal(err)
 }
 
-// reserve returns the number of further rows for which a list gets memory when it reaches count
-// rows. A list of ten rows thus moves twice while it fills. The counts 2 and 5 give it room for 4
-// and then for 10 rows.
+// reserve returns the number of further rows for which memory is reserved when a list reaches count
+// rows. At 2 rows, the list gets room for 4, and at 5 rows for 10. That saves a growing list from
+// being copied to larger memory for each new row.
 func (h *running) reserve(count int) int {
 	if count != 2 && count != 5 {
 		return 0
@@ -63,6 +64,9 @@ func (h *running) reserve(count int) int {
 	return min(count, h.n-count)
 }
 
+// listShort makes the rows of the open leaf the current listing. The listing so far becomes the
+// previous one. If results depend on the previous list (diffs), enterShort therefore calls it both
+// before and after the insert.
 func (h *running) listShort() {
 	h.beginList()
 	h.short.Each(func(key, text []byte) { h.addToList(key, text) })

@@ -18,7 +18,9 @@ func CompileSortKey(c *verb.Compiler, list verb.Arg) (key SortKey) {
 	return key
 }
 
-// Append appends bytes that sort as the record in ctx.Frame does. No result begins with another.
+// Append appends the sort key of the record in ctx.Frame. Comparing two such keys as bytes gives the
+// order of their records. No key is a proper prefix of another, so further bytes can follow it
+// without changing that order.
 func (k SortKey) Append(dst []byte, ctx *verb.Context) ([]byte, error) {
 	for _, t := range k {
 		v, err := ctx.Program(t.expression).Eval(ctx.Frame)

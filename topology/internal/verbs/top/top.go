@@ -21,7 +21,8 @@
 //	text      A row as JSON, which is how trees store it.
 //	listing   The copy of a list in memory, from which results are made (result.go).
 //	cell      A small entry beside the tree of a stream's list, with its size and cutoff (stream.go).
-//	cutoff    The start of the best key that a list has discarded. Worse rows are refused at once.
+//	cutoff    The first bytes of the rank of the best row that a list has discarded. A worse row
+//	          is refused without reading the tree.
 //	close     A list with a window or top.until closes: it is emitted once, and then removed.
 //	change    A record of a table, with the old and the new row; see package change.
 //	move      A change whose old row stays in the list, under the key of another position.
@@ -141,7 +142,8 @@ type State struct {
 	Packed bool `json:"packed,omitempty"`
 	// Latest is true if each record of a stream replaces the row of its key.
 	Latest bool `json:"latest,omitempty"`
-	// ByOffset is true if top.by reads the offset, as it does for the last row by time.
+	// ByOffset is true if top.by reads the Kafka offset, as it does in a top that keeps the last
+	// row of each key by time. EditsAsAggregate recognizes such a top by it.
 	ByOffset bool `json:"by_offset,omitempty"`
 }
 
@@ -158,7 +160,9 @@ const rowsTable, listsTable = "rows", "lists"
 
 var errCorrupt = step.Fatal(errors.New("a list of top in the state is corrupt"))
 
-// Waiting tells whether records wait for the watermark.
+// Waiting tells whether records wait for the watermark. They always do in lists that close, and
+// over a table with event time. In a stream with event time, they do unless the operator has order:
+// arrival.
 func (s *State) Waiting() ordering.Waiting {
 	if s.Window != nil || s.Table && s.Timed {
 		return ordering.Always
@@ -166,12 +170,15 @@ func (s *State) Waiting() ordering.Waiting {
 	return ordering.UnlessArrival.If(s.Timed)
 }
 
-// Sorting implements ordering.Sorter.
+// Sorting implements ordering.Sorter. sorts is true if the input is buffered until the watermark
+// has passed. inStep is true if each result has the key and the due time of its input record. That
+// is not so for a list that closes, with Latest, whose results can get another time, or with
+// Several, whose results get a number added to their key.
 func (s *State) Sorting() (sorts, inStep bool) {
 	if s.Window != nil {
 		return s.Window.Ordered(), false
 	}
-	return s.Timed, !s.Latest && !s.Several // those results get other times or keys
+	return s.Timed, !s.Latest && !s.Several
 }
 
 // Tables implements verb.State. Which tables exist depends on the handler. listsTable has the
@@ -209,7 +216,9 @@ func (s *State) Tables() []verb.TableSpec {
 	return append(tables, s.ExpiryTables()...)
 }
 
-// Closes reports whether the operator has windows or keys that close with the watermark.
+// Closes reports whether the operator has windows or keys that close with the watermark, so that a
+// record can be late. A key closes if the operator has a deadline, which is the option final_at.
+// That does not count over a table, whose changes are never late.
 func (s *State) Closes() bool { return s.Window != nil || s.HasDeadline() && !s.Table }
 
 // renderRows appends the rows in a node of a tree for "weir state", and returns nil for an inner
@@ -248,7 +257,8 @@ func describeRows(all verb.Arg) string {
 	return args.Describe(name, all)
 }
 
-// order returns the order in which a TTL needs the records.
+// order returns the order in which an operator with a TTL must process a backlog, so that keys
+// expire as they would have with live input. pace.Order explains the three values.
 func (s *State) order() pace.Order {
 	switch {
 	case s.Table:
@@ -282,7 +292,8 @@ func compile(c *verb.Compiler) verb.Compiled {
 	} else if state.Table {
 		ordering.RefuseForTable(c)
 	}
-	// With output: rows, the option order may leave the order of the records to the readers.
+	// With output: rows, the operator may have order: on_demand. The compiler then decides whether
+	// it sorts, depending on what its readers need.
 	onDemand := s.asRows && ordering.OnDemand(c.Args.Items)
 	arrival := !onDemand && ordering.OnArrival(c)
 	compiled := verb.Compiled{

@@ -20,7 +20,8 @@ func closingLists(r *ranking) window.Contents {
 // position. It serves top.output: rows.
 type windowRows struct{ *lists }
 
-// Result implements window.Contents.
+// Result implements window.Contents. It returns no value, and only puts the rows of the closed window
+// into w.list. The window operator calls EmitRows next.
 func (w windowRows) Result(*keyed.Call, int64, int64) ([]byte, error) { return nil, w.listMerged() }
 
 // EmitRows implements window.RowEmitter.

@@ -36,8 +36,10 @@ func compileCombiner(c *verb.Compiler, columns accumulate.Columns, s *State) *ve
 	return nil
 }
 
-// SharesPartials reports whether one partial result can serve several keys. No function may then read
-// the origins of records, or count the values that it cuts or rounds.
+// SharesPartials reports whether a partial result may be computed once and then copied to several
+// keys, as the optimizer does for ROLLUP (see foldBeforeSets). That excludes functions that depend
+// on the order of the records, such as first. It also excludes lists and percentiles, whose
+// warnings count the values cut off or rounded, and would count them once for all the copies.
 func (s *State) SharesPartials() bool {
 	return !slices.ContainsFunc(s.Fields, func(field accumulate.Field) bool {
 		f, _ := accumulate.Parse(field.Function)
@@ -46,14 +48,16 @@ func (s *State) SharesPartials() bool {
 }
 
 // folder implements combine.Folder: it adds records to a partial result. A partial result is an
-// accumulator, like the cell of a pane. It travels in one of the records that it replaces, so it
-// has a time in the pane and is not late.
+// accumulator, like the cell of a pane. It is sent as the value of one of the records that it
+// replaces, and keeps that record's time. The aggregate therefore assigns it to the same pane, and
+// does not take it for late.
 type folder struct {
 	window.Panes
 	sources      []string
 	arguments    *accumulate.Arguments
 	accumulators *accumulate.Accumulators
-	// record and values are those of the last Read. order is the method position, bound once.
+	// record and values are the record and the aggregates' arguments of the last Read. order holds the
+	// method value f.position, so that it is not allocated for each record.
 	record *record.Record
 	values []row.Value
 	order  func() []byte

@@ -18,7 +18,9 @@ import (
 // when a window ends. This file supplies what a pane holds: its cell, which has the accumulators of
 // the aggregates. A window's row is computed from the merged cells of its panes.
 //
-// The values of count_distinct and its kin do not fit into a cell, so they are stored beside it.
+// The values of a distinct field can be too many for a cell, so they are stored beside it. The cell
+// has only their count or, for a sum or a variance of distinct values, their total. distinct.total
+// is nil for a count.
 
 // contents keeps accumulators in panes. It implements window.Contents.
 type contents struct {
@@ -27,11 +29,12 @@ type contents struct {
 	accumulators *accumulate.Accumulators
 	formulas     *accumulate.Evaluator
 	distinct     []*distinct
-	// call and values are those of the last Read. order is the method position, bound once.
+	// call and values are the call and the aggregates' arguments of the last Read. order holds the
+	// method value w.position, so that it is not allocated for each record.
 	call   *keyed.Call
 	values []row.Value
 	order  func() []byte
-	// isPartial is true if the last Read was of a subtotal that an earlier step has aggregated.
+	// isPartial is true if the last Read was of a partial result from pre-aggregation.
 	// partial is then its value.
 	partial   []byte
 	isPartial bool
@@ -181,7 +184,8 @@ func (w *contents) Move(to *window.Pane, cell []byte, from *window.Pane, fromCel
 	return acc, nil
 }
 
-// MergeCells implements window.CellMerger. Result takes the distinct fields from their unions.
+// MergeCells implements window.CellMerger. The merged cell counts a distinct value twice if both
+// cells have it. That does no harm, because Result overwrites the distinct fields from their unions.
 func (w *contents) MergeCells(dst, src []byte) ([]byte, error) {
 	merged, err := w.accumulators.Merge(dst, src)
 	if len(merged) != len(dst) {
@@ -190,8 +194,8 @@ func (w *contents) MergeCells(dst, src []byte) ([]byte, error) {
 	return dst, err
 }
 
-// Merge implements window.Contents. The first pane of a result also notes the size and the total of
-// each union.
+// Merge implements window.Contents. At the first pane of a result, it also saves the size and the
+// total of each union for Result, because dropping the window's finished panes changes the union.
 func (w *contents) Merge(p *window.Pane, cell []byte) (err error) {
 	if len(w.merged) > 0 {
 		w.merged, err = w.MergeCells(w.merged, cell)
@@ -232,7 +236,8 @@ func (w *contents) Result(c *keyed.Call, start, end int64) (value []byte, err er
 		fields, err = w.formulas.Row(w.results, leadingColumns)
 	}
 	if err != nil {
-		if all, failed := w.accumulators.AppendJSON(nil, acc); failed == nil { // a dead letter keeps them
+		// The error includes the window's aggregates, so that a dead letter preserves them.
+		if all, failed := w.accumulators.AppendJSON(nil, acc); failed == nil {
 			err = fmt.Errorf("%w; the window's results are %s", err, all)
 		}
 		return nil, err

@@ -21,11 +21,13 @@ type State struct {
 	Form   int               `json:"form"`
 	Window window.Options    `json:"window"`
 	Fields accumulate.Fields `json:"fields"`
-	// Input describes buffered records. It is zero unless the operator is ordered.
+	// Input describes the records that the operator buffers in order to sort them. It is zero if the
+	// operator does not sort; see window.Options.Ordered.
 	Input keyed.Values `json:"input,omitzero"`
 }
 
-// Waiting tells whether results wait for the watermark, as those of open windows do.
+// Waiting returns ordering.Always, because the results of open windows wait for the watermark. The
+// comparison of two pipelines uses it to warn of edits that could lose or repeat waiting results.
 func (*State) Waiting() ordering.Waiting { return ordering.Always }
 
 // Sorting implements ordering.Sorter.
@@ -56,7 +58,8 @@ func (s *State) Tables() []verb.TableSpec {
 	return tables
 }
 
-// Closes reports that windows close with the watermark.
+// Closes reports that windows close with the watermark, so a record from before the watermark would
+// give wrong results. dag.OperatorNode.Closes and inspect.ClosesTime test for this method.
 func (*State) Closes() bool { return true }
 
 // Reshaped implements keyed.Reshaper.
@@ -71,16 +74,17 @@ func (*State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
 	return inputs[0].Records(false).Migration(nil)
 }
 
-// Compare implements verb.Comparer. It does not say which options of window have changed, because
-// the caller reports those.
+// Compare implements verb.Comparer. Its refusal does not name the options of the window that have
+// changed, because package verbstate adds them to the message.
 func (s *State) Compare(stored verb.State) verb.Comparison {
 	c, _ := s.CompareTypes(stored, true)
 	return c
 }
 
-// CompareTypes tells whether the stored state fits s. checks is true if a field gets a type that
-// some stored values may not fit, so that the migration must check each of them. If mayCheck is
-// false, such a field is incompatible.
+// CompareTypes is Compare, and also reports whether the migration can fail. A field may get a new
+// type that not all stored values fit. If mayCheck is true, the migration checks each value of such
+// a field. If it is false, the field is incompatible. The result checks reports whether there is
+// such a field.
 func (s *State) CompareTypes(stored verb.State, mayCheck bool) (c verb.Comparison, checks bool) {
 	was, ok := stored.(*State)
 	switch {
@@ -163,7 +167,8 @@ func (s *State) migration(was *State, sources []int) verb.Migration {
 	}}
 }
 
-// Requote replaces the text of each expression in the description.
+// Requote replaces the text of each expression in s. Package match uses it to give equal expressions
+// one spelling in the stored and the new State, so that a change of spelling is no change of state.
 func (s *State) Requote(replace func(string) string) {
 	s.Fields.Requote(replace)
 }

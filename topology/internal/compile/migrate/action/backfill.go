@@ -80,10 +80,12 @@ type KeepFinalRows struct {
 	// Columns converts the stored rows to the new input columns. It is nil if they cannot be
 	// converted.
 	Columns *keyed.Reshaping
-	// Unfinished is true if an earlier backfill may not have given a key its other rows yet.
+	// Unfinished is true if an earlier backfill of the step was still running. A key that has only a
+	// final row may then still get other rows, so that row goes into the new state too.
 	Unfinished bool
-	// Strict fails the restore if a change that makes a row final is still waiting. Aged makes the
-	// saved rows count as older than all new ones, because the edit changes where times come from.
+	// Strict fails the restore if a change that makes a row final still waits in a queue, because
+	// the backfill would drop that change. Aged makes the saved rows count as older than all new
+	// ones, because the edit changes where times come from.
 	Strict, Aged bool
 }
 
@@ -97,8 +99,9 @@ type FinalCarrier interface {
 	CarryFinal(in *keyed.Reshaping, stored []byte) (converted, result []byte, err error)
 }
 
-// KeepPlaces saves the order in which the rows that share a key have changed, so that the same row
-// wins after a backfill.
+// KeepPlaces is for a last_row operator, in which the row that changed last wins among those that
+// share a key. The action saves each row's place in that order, so that the same row wins after a
+// backfill.
 type KeepPlaces struct {
 	// Aged makes the stored rows count as older than all new ones, because the edit changes where
 	// times come from.

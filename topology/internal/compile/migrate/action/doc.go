@@ -2,9 +2,10 @@
 // compares the plan in the checkpoint with the new one, and gives each step a list of actions. An
 // action is only data: packages convert, inflight and setup carry it out during the restore.
 //
-// Some actions are stored in a [List] as values, and others as pointers. The receiver of an
-// action's method effects shows which: write Get[Continue], but Get[*Forward]. The sorted copy of a
-// step gets only the types of actions that recompute/sorted_copies.go lists.
+// Some actions are stored in a [List] as values, and others as pointers. [Get] and [Has] need the
+// right one of the two, as in Get[Continue] and Get[*Forward]. An action is stored as a pointer if
+// its method named effects has a pointer receiver. The sorted copy of a step gets only the types of
+// actions that recompute/sorted_copies.go lists.
 //
 // If an edit adds a sum to an aggregate, for example, the step gets [Continue] to take over its
 // state, [Migrate] to rewrite each entry, and [Regroup] in case the number of key groups changes.
@@ -33,5 +34,6 @@
 //	             time. The original gives the other readers their results at once.
 //	queue        The part of a step's state that has its timers and its waiting records, which are
 //	             the input records that the step has yet to process.
-//	clock        Where the times of a source come from: a field, or the Kafka timestamp.
+//	clock        Where the times of a source come from: a field, or the Kafka timestamp. In
+//	             setup.go, it also stands for the watermark that those times have reached.
 package action

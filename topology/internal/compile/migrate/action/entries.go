@@ -33,7 +33,8 @@ type Migrate struct {
 	// Start returns a new migration. stored is when the state was stored.
 	Start func(stored, now time.Time) verb.Migration
 	// OnlyForm is true if the migration only upgrades the layout in which an earlier release has
-	// stored an unchanged aggregate.
+	// stored an unchanged aggregate. Operators that share their entries can go on sharing them
+	// after such a migration, because it is the same for all of them.
 	OnlyForm bool
 }
 
@@ -75,8 +76,8 @@ type CheckValues struct{}
 
 func (CheckValues) effects() effects { return mayRefuse }
 
-// TryFirst runs the conversion before the edit is accepted, because the verb may refuse an entry. A
-// formula may fail on the stored accumulators, for example.
+// TryFirst asks for a trial conversion of the stored entries before the edit is accepted, because
+// the verb may refuse one of them. A formula may fail on the stored accumulators, for example.
 type TryFirst struct{}
 
 func (TryFirst) effects() effects { return mayRefuse }
@@ -106,8 +107,9 @@ type KeepStar struct{}
 
 func (KeepStar) effects() effects { return none }
 
-// OutliveTop keeps the rows of a table although its top-1 starts empty. That is safe because the
-// next record of a key replaces its only row.
+// OutliveTop keeps the rows of a table although the top that makes them starts empty. It is only
+// for a top with one row per key. That is safe because the next record of a key replaces its only
+// row.
 type OutliveTop struct{}
 
 func (OutliveTop) effects() effects { return none }
@@ -138,7 +140,8 @@ type Reviser interface {
 	Recomputable() bool
 	// Revisable reports whether the stored rows suffice to form the pairs again.
 	Revisable() bool
-	// RewindRecords returns the migration that prepares the stored queue.
+	// RewindRecords returns a migration for the stored queue. It makes each record that the
+	// checkpoint has interrupted halfway through its pairs start again, under the new condition.
 	RewindRecords() verb.Migration
 	// WakeToRevise sets the timers that do the work. It gets each entry.
 	WakeToRevise(e verb.Entry, timers keyed.TimerWriter) error

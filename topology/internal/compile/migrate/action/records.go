@@ -19,7 +19,7 @@ import (
 // RefuseInFlight is for a reader that a backfill computes. The in-flight records of such a reader
 // are normally dropped, because the scanned table already includes those changes. This action says
 // that the scan may lack them, as it lacks the last change of an expired row. The restore then
-// treats them as records without a destination.
+// treats them like the in-flight records of a removed step, which it does not drop silently.
 type RefuseInFlight struct{}
 
 func (RefuseInFlight) effects() effects { return none }
@@ -30,7 +30,8 @@ type FollowSortedCopy struct{ How diff.Copying }
 
 func (FollowSortedCopy) effects() effects { return none }
 
-// Reenter passes the records of a lookup into it again, and they get their new keys on the way.
+// Reenter is for a lookup whose key changes. It takes the records out of the lookup's state, and
+// sends them to the lookup again as input, so that they get their new keys on the way.
 type Reenter struct {
 	// Join turns the stored data back into input records. It may be nil if Obstacle is set.
 	Join inspect.Rekeyer
@@ -79,8 +80,9 @@ type FormerRows struct {
 	// Upserts is true if the stored script has declared a primary key for the topic.
 	Upserts bool
 	// Later, unless it is nil, visits the upserts that the topic has got since the state was
-	// stored, in their order. Each upsert replaces the waiting rows of its key whose timestamps are
-	// at most upTo. oldest is the lowest timestamp of any waiting row.
+	// stored, in their order. A waiting row must not overwrite a newer one, so it is left out if an
+	// upsert has its key and the row's timestamp is at most that upsert's upTo. oldest is the lowest
+	// timestamp of any waiting row.
 	Later func(oldest int64, visit func(r *record.Record, upTo int64) error) error
 	// Replaced counts the rows that Forward has left out because of those upserts.
 	Replaced int

@@ -11,7 +11,8 @@ import "github.com/weirstream/weir/internal/formats/cutoff"
 // ../../doc.go defines "shortcut" and "top".
 
 // ResumeClocks starts each new source of the step at the greatest stored watermark of Sources,
-// because the step may have closed windows up to that time. A source's clock is its watermark.
+// because the step may have closed windows up to that time. In these actions, a source's "clock"
+// means its current watermark.
 type ResumeClocks struct {
 	// Sources are those whose records have reached the stored state.
 	Sources []string
@@ -23,14 +24,15 @@ type ResumeClocks struct {
 func (ResumeClocks) effects() effects { return none }
 
 // ResetClocks drops the stored watermarks of Sources. These sources lose their event time in the
-// edit, so a step with a TTL, or one that compares times, goes by their Kafka timestamps.
+// edit, so a step with a TTL, or one that compares times, uses their Kafka timestamps from now on.
+// The stored watermarks are event times, and do not apply to those.
 type ResetClocks struct{ Sources []string }
 
 func (ResetClocks) effects() effects { return none }
 
 // KeepCutoff keeps the stored cutoff of an operator: the span of time for which its input is
-// complete. If the job began to read at 9:20, the window from 9:00 stays incomplete after a
-// restart.
+// complete. If the job began to read at 9:20, it lacks records for the window from 9:00, and must
+// still know that after a restart.
 type KeepCutoff struct{ Cutoff *cutoff.Cutoff }
 
 func (KeepCutoff) effects() effects { return none }
@@ -45,8 +47,9 @@ type KeepShortcut struct{ ID string }
 
 func (KeepShortcut) effects() effects { return none }
 
-// RememberNulls makes later checkpoints list the unread Columns that stored rows lack. A later edit
-// that reads one of them then needs --accept-nulls.
+// RememberNulls is for Columns that an edit adds, that the stored rows lack, and that nothing reads
+// yet. It makes later checkpoints list them. A later edit that reads one of them then needs
+// --accept-nulls.
 type RememberNulls struct{ Columns []string }
 
 func (RememberNulls) effects() effects { return none }

@@ -33,9 +33,9 @@ type WaitingRecords struct {
 	// Carried is true if their source gets another clock.
 	Carried bool
 	// Accumulators has, for each accumulator of a changed aggregate, the index of the stored one
-	// that it continues, or a negative number. Adding a sum after a count gives [0, -1]. With
-	// Precede, the restore marks all records. Otherwise it only updates the marks of an earlier
-	// edit.
+	// that it continues, or a negative number. Adding a sum after a count gives [0, -1]. Precede is
+	// true if the new accumulators must skip the waiting records, and the restore then marks them
+	// all. Otherwise it only updates the marks of an earlier edit.
 	Accumulators []int
 	Precede      bool
 	// RefusesMarked is true if no record with such a mark can continue.
@@ -66,8 +66,9 @@ func (w *WaitingRecords) Rewrites() bool {
 	return w.Columns != nil || w.Accumulators != nil || w.checksMarks()
 }
 
-// ownEffects returns the effects of an action that holds w. They always include rewrites, whatever
-// Rewrites reports, because only the converter looks into the queue.
+// ownEffects returns the effects of an action that holds w. They include rewrites even if Rewrites
+// is false. That effect passes the stored entries through a converter, and only there can the
+// restore see whether any record waits.
 func (w *WaitingRecords) ownEffects() effects {
 	if w.mayRefuse() {
 		return rewrites | mayRefuse
@@ -99,5 +100,5 @@ const (
 	EarlierEdit = "they are from before an earlier edit"
 )
 
-// Lacks returns the reason against waiting records without a field.
+// Lacks returns the Obstacle for waiting records that lack a field.
 func Lacks(field string) string { return "they lack the field " + field }

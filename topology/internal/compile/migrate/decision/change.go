@@ -11,8 +11,8 @@ import (
 //
 //	total: incompatible, its state is keyed by shop, but the key is now city
 //
-// That line has the Operator, the Fate and the Reason. Programs decide by the flags, never by the
-// words.
+// That line has the Operator, the Fate and the Reason. A program must base its decisions on the
+// flags, such as Loses, and never on the text of Reason.
 
 // Change says what becomes of an operator, or of one field of its state.
 type Change struct {
@@ -28,8 +28,9 @@ type Change struct {
 	// Nulls is true if the pipeline reads Field from stored rows that lack it. The start then needs
 	// --accept-nulls.
 	Nulls bool `json:"reads_nulls,omitempty"`
-	// Collateral is true if the operator could continue, and would lose its state only together with a
-	// table that another reader cannot continue with.
+	// Collateral is true if the operator loses its state only because of another operator. A table
+	// and all its readers start empty together, so one reader whose state does not fit can cost the
+	// others their state too.
 	Collateral bool `json:"collateral,omitempty"`
 	// Unchanged is true if the step is as it was, and Reason has no remark.
 	Unchanged bool `json:"unchanged,omitempty"`

@@ -18,7 +18,8 @@ import (
 type Checkpoint struct {
 	// Plan is the stored plan after Conversion, with the omitted tables. It may be nil.
 	Plan *blueprint.Blueprint
-	// Conversion reads the steps of an earlier release.
+	// Conversion tells how to read state that an earlier release has stored as the state of today's
+	// steps.
 	Conversion released.Conversion
 	// Omitted has the tables whose rows the restore makes from the state of their operators.
 	Omitted OmittedTables
@@ -37,8 +38,9 @@ type OmittedTable struct {
 // OmittedTables has such tables by their names in the stored plan.
 type OmittedTables map[string]*OmittedTable
 
-// AsCompared returns the stored plan whose steps the transitions name. That is before itself,
-// unless the comparison has replaced or added steps. All transitions have the same adapted plan.
+// AsCompared returns the version of the stored plan to which the transitions' From names refer.
+// That is the argument, unless the comparison has replaced or added steps. It is then the adapted
+// plan, which is the same in all transitions.
 func (l List) AsCompared(before *blueprint.Blueprint) *blueprint.Blueprint {
 	for _, t := range l {
 		if t.Checkpoint.Conversion.ReplacesSteps() || len(t.Checkpoint.Omitted) > 0 {

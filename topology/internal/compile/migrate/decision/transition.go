@@ -11,15 +11,16 @@ import (
 
 // A transition has Changes for the user, and Actions for the restore. For an aggregate that was
 // renamed from old to total, From is old, To is total, the change says "kept", and the actions
-// include action.Continue. From is empty for a new step, and To for a removed one. The methods from
-// Continues on are shorthands for reading the actions.
+// include action.Continue. From is empty for a new step, and To for a removed one. Continues and
+// the methods after it in this file are shorthands for reading the actions.
 //
 // ../../doc.go defines "backfill".
 
 // Transition is what becomes of one step. Each phase of a comparison adds to it or replaces it.
 type Transition struct {
-	// migrate.Transition publishes the fields up to Remedy. From is the stored step, and To the new
-	// one.
+	// The first group of fields, down to Remedy, is copied into the public type migrate.Transition.
+	//
+	// From is the name of the stored step, and To that of the new one.
 	From, To string
 	// Changes[0] is about the step as a whole.
 	Changes []Change
@@ -28,8 +29,9 @@ type Transition struct {
 	// Empty is true if the step's stored entries are discarded, and KeyChanged if the key is the
 	// reason. Empty can be false for a new step, which has none.
 	Empty, KeyChanged bool
-	// Resuming is for a table that starts empty. It names the sources and operators before it that
-	// continue, and so will not send its rows again.
+	// Resuming is for a table that starts empty. It names the sources and operators upstream that
+	// keep their offsets or their state. They will not send the table's rows again, so the table
+	// lacks those rows.
 	Resuming []string
 	// Remedy tells the user how to avoid the losses.
 	Remedy string
@@ -51,10 +53,11 @@ type History struct {
 	Remarked bool
 	// GivenUp is true after Transition.GiveUp.
 	GivenUp bool
-	// ApartFromPairs is the transition that a join would have if its way of finding pairs still
-	// fitted. Suppose that an edit changes only the ON of a broadcast lookup. Its stored keys are
-	// then wrong, so its state is given up. This field shows package recompute that the records are
-	// otherwise valid, and only need new keys.
+	// ApartFromPairs is for a join that has lost its state only because of how it matches left and
+	// right rows (pairs). It is the transition that the join had before that loss. Suppose that an
+	// edit changes only the ON of a broadcast lookup, which is a join that keeps copies of a whole
+	// table. Its stored keys are then wrong, so its state is given up. This field shows package
+	// recompute that the records are otherwise valid, and only need new keys.
 	//
 	// It is set for a join whose shortcut no longer fits, and for a broadcast lookup with an
 	// unfinished backfill. It is nil otherwise.
@@ -86,7 +89,7 @@ func (t *Transition) StartEmpty(actions ...action.Action) {
 }
 
 // Continues reports whether the step has action.Continue. That is not the opposite of Empty: a
-// lookup that a backfill computes may keep only its queue, and then has neither.
+// lookup that a backfill computes may keep only its queue, and is then neither continued nor Empty.
 func (t *Transition) Continues() bool { return action.Has[action.Continue](t.Actions) }
 
 // KeyForm returns the form of the stored keys of a step that continues.

@@ -31,13 +31,16 @@ func NewColumnPaths(whole *Paths) *ColumnPaths {
 // which matters even if no column is read.
 const NoColumn = ""
 
-// SameWhereRead reports whether each column that the step current reads from the rows of the step
-// stored is either computed as before, or added by reshapings, which may be nil. If the columns of
+// SameWhereRead reports whether the rows that a step has stored are still valid in all columns that it
+// reads. The parameters stored and current name the step in the stored and in the new plan. Each such
+// column must be computed as before, or be added by reshapings, which may be nil. If the columns of
 // a side are unknown, it compares whole records. It reports false if the step does not describe its
 // stored inputs.
 func (c *ColumnPaths) SameWhereRead(stored, current string, reshapings []*keyed.Reshaping) bool {
 	was, is := c.whole.From.Operator(stored), c.whole.To.Operator(current)
-	state, _ := blueprint.StateOf(blueprint.VerbsOf(c.whole.To), is) // the operator would not continue after an error
+	// The error can be ignored, because an operator whose description cannot be decoded does not keep
+	// its state.
+	state, _ := blueprint.StateOf(blueprint.VerbsOf(c.whole.To), is)
 	inputs, were, are := inspect.StoredInputs(is, state), blueprint.Sides(was), blueprint.Sides(is)
 	// use collects the stored columns that can affect a result. column[0] is the name of a column.
 	for side, values := range inputs {
@@ -72,7 +75,8 @@ func (c *ColumnPaths) SameInputs(a, b []string, use needed.Columns) bool {
 }
 
 // writersOf goes upstream from streams to the sources and operators that can affect a column or
-// drop records. It skips a set of other columns, for example, and an operator that only sorts.
+// drop records. It skips an operator that only sorts, for example, and one with the verb "set" that
+// assigns only other columns.
 func writersOf(column string, b *blueprint.Blueprint, streams []string) []string {
 	return blueprint.Skipping(b, streams, func(o *blueprint.OperatorBlueprint) bool {
 		return o.Step.PassesOn(column) || inspect.SortsFor(b, o) != nil
@@ -102,7 +106,7 @@ func (c *ColumnPaths) sameOperator(x, y *blueprint.OperatorBlueprint, name strin
 	if !was.SameOptions(is) || !was.Column(name).Same(is.Column(name)) || x.Key != y.Key {
 		return false
 	}
-	// With StopAtAggregates, the steps before an aggregate do not count.
+	// The caller may have asked to compare nothing upstream of an aggregate (Paths.StopAtAggregates).
 	if c.whole.endsAt(x) {
 		return true
 	}

@@ -56,9 +56,11 @@ func digitCast(was, is steps.Tree) (_ keyed.Cast, ok bool) {
 	}, from.Kind == to.Kind && (from.Fine || to.Fine)
 }
 
-// StoredDigitEdits returns the conversions of the timestamps in the state of a step. If its rows
-// can be retracted, that leaves out the columns that are read, and those whose stored type stays
-// the same. A stage that sorts only for a sink needs no conversion, because its records are already
+// StoredDigitEdits returns the conversions of the timestamps in the state of a step.
+//
+// If its rows can be retracted, a column that is read is not converted, because its readers must
+// take back the value that they got. A column whose stored type stays the same is not converted then
+// either. A stage that sorts only for a sink needs no conversion, because its records are already
 // encoded.
 func (p Pair) StoredDigitEdits(side int, stored, now keyed.Values) keyed.Edits {
 	if blueprint.GraphOf(p.Now) == nil || inspect.SortsResults(p.Is) {
@@ -109,11 +111,13 @@ func candidatesOf(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *bluep
 // step has dropped from its rows as unread, and which are still unread. in is the conversion of
 // those rows.
 //
-// Pruning drops an unread TIMESTAMP(6), which is text, but keeps a TIMESTAMP(3), which is a number.
-// After an edit from 6 to 3, the column would seem to be stored. The caller therefore treats it as
-// an added column, so that a later edit which reads it learns of the nulls.
+// With optimizer.prune_state, a step stores null in place of an unread text, such as a TIMESTAMP(6),
+// but still stores an unread number, such as a TIMESTAMP(3). After an edit from 6 to 3, the new plan
+// would therefore claim that the rows have the column, although the old rows have null there. The
+// caller treats it as an added column, so that a later edit which reads it learns of the nulls.
 func (p Pair) PrunedTimes(side int, in *keyed.Reshaping) (columns []string) {
-	// This makes Kept reflect any further columns that a shortcut has dropped.
+	// was.Kept lists, by side, the columns that the stored rows are sure to have, and is nil for whole
+	// rows. This call makes it reflect any further columns that a shortcut has dropped.
 	was, _ := WithShortcutFields(*p.Was, *p.Is, p.Now)
 	if side >= len(was.Kept) || was.Kept[side] == nil {
 		return nil
@@ -154,9 +158,10 @@ func (p Pair) CastsStreams(inputs []*keyed.Reshaping) (casts bool) {
 	return casts
 }
 
-// WithoutDigits returns the pair in copies of both plans that have no precisions. Converted records
-// are judged in these copies, by the same rules as any other records. The stored copy also gets the
-// time column of a deduplication under its new name.
+// WithoutDigits returns the same two steps in copies of both plans from which the precisions of
+// timestamps are removed. Once the records are converted, a change of precision no longer matters, so
+// the usual rules can compare these copies for any other change. In the copy of the stored plan, the
+// time column of a deduplication also appears under its new name; see formerTimes.
 func (p Pair) WithoutDigits() Pair {
 	before, now := planWithoutDigits(p.Before), planWithoutDigits(p.Now)
 	for name, former := range formerTimes(p) {

@@ -6,25 +6,27 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/ordering"
 )
 
-// A rule for stored records can refuse an edit outright. That is right for a sort, which nearly
+// If a step may have stored input records that no longer fit, the migration can refuse an edit from
+// the plans alone, without looking whether there are any. That is right for a sort, which nearly
 // always holds records. It would be too strict for a step whose queue is nearly always empty. The
 // functions here tell the two apart.
 //
 // The blueprint of a step with event time describes stored input records even if the step takes
 // them on arrival. The queue of such a step has records only in a backlog, or just after an edit
-// has ended its sorting. Package waiting judges those.
+// has ended its sorting. Package waiting decides what becomes of those records.
 //
 // ../../doc.go defines "backlog" and "sorted copy".
 
 // queuer is a verb.State that has input records nowhere but in its queue, as that of deduplicate
-// does.
+// does. QueuesOnlyBacklog tests for this marker. A state without it is assumed to hold input records
+// always, so the stricter rules apply to its edits.
 type queuer interface {
 	OnlyQueuesRecords()
 }
 
 // QueuesOnlyBacklog reports whether the stored step is a queuer that takes records on arrival. A
 // step with a sorted copy does not qualify, because records wait in that copy. Step.Inputs must
-// describe exactly one input. StateOf decodes the step's description of its state.
+// describe exactly one input. The result is also false if the new plan has no compiled graph.
 func (p Pair) QueuesOnlyBacklog() bool {
 	if p.Was == nil || !p.Was.Step.Arrival || p.Was.Copied || len(p.Was.Step.Inputs) != 1 {
 		return false

@@ -42,10 +42,11 @@ type forwarding struct {
 }
 
 // Forward calls emit with the in-flight records that the waiting records of t become, oldest first.
-// They are valid during that call. t must have the action Reenter or Forward. The state features of
-// p, such as its shortcuts, must already be chosen; see setup/features.go. walk visits stored
-// entries, and inFlight stored in-flight records. dir is for a temporary file. rejected counts the
-// records that went to on_error.
+// They are valid during that call. t must have the action Reenter (the records of a lookup enter it
+// again) or Forward (finished results go to their topic). The state features of p, such as its
+// shortcuts, must already be chosen; see setup/features.go. walk visits stored entries, and
+// inFlight stored in-flight records. dir is for a temporary file. rejected counts the records that
+// went to on_error.
 func Forward(
 	p *physical.Plan, t *decision.Transition, now time.Time, dir string, walk convert.Walk, inFlight Walk,
 	emit func(physical.Target, []record.Record) error,
@@ -62,7 +63,9 @@ func Forward(
 		return 0, err
 	}
 
-	// Former is set if the topic has lost its sink. It may have newer rows; see forward_former.go.
+	// Former is set if the new pipeline has no sink for the topic. The old job may have written
+	// newer rows there after the savepoint, and waiting rows must not overwrite them; see
+	// forward_former.go.
 	waiting, err := withoutReplaced(results.Former, waiting, dir, sources)
 	if err != nil {
 		return 0, err
@@ -75,10 +78,13 @@ func Forward(
 
 // prepare sets f up for encoded results that go to topic, and returns the output of p for that
 // topic. If p has none, it sets f.obstacle. The target is then invalid, but collect fails before
-// any record gets there. A former output is a topic that p writes only for such results. Its number
-// of partitions takes the place of the number of key groups.
+// any record gets there.
+//
+// A former output is a topic that has lost its sink, and that p writes only for such results. The
+// job's number of key groups was not chosen to fit that topic, so its number of partitions is used
+// instead.
 func (f *forwarding) prepare(p *physical.Plan, topic string) []physical.Target {
-	groups := cmp.Or(p.FormerOutputs()[topic], p.Groups) // the key groups need not fit a former output
+	groups := cmp.Or(p.FormerOutputs()[topic], p.Groups)
 	f.unwrap = func(r *record.Record) error { return stage.UnwrapEncoded(r, groups) }
 	d, ok := p.Destination(physical.TopicPrefix + topic)
 	if !ok {

@@ -15,13 +15,14 @@ import (
 // In-flight records must share the fate of their step's state. If a step gets a copy of another's
 // state, it also needs a copy of the records on their way there. If a backfill computes a step from
 // its table, the scan includes the changes in flight, and those must not count twice. Redirect
-// edits the list of destinations accordingly. A name that no plan has keeps the restore from using
-// the records.
+// edits the list of destinations accordingly. Some records must be neither delivered nor silently
+// dropped. Their destination gets FormerPrefix, so that it matches no step of any plan, and the
+// restore sees them as records without a destination.
 //
 // ../../doc.go defines "backfill", "sorted copy" and "lookup".
 
 // Redirect returns the stored destinations of in-flight records after the actions of list. A
-// destination whose records can be neither replaced nor used gets a name that no plan has.
+// destination gets FormerPrefix if its step cannot take the records and no backfill replaces them.
 func Redirect(list decision.List, destinations []string) []string {
 	destinations = afterConversion(list, destinations)
 	destinations = withSharers(list, destinations)
@@ -59,9 +60,9 @@ func withSharers(list decision.List, destinations []string) []string {
 
 // afterBackfill returns the stored destinations of in-flight records after the start of a backfill.
 //
-// It leaves out a computed reader of tables, because the scan includes the changes in flight. It
-// also leaves out a lookup with the action Reenter, if Forward gives its records new keys
-// (TakesInFlight).
+// A step is called computed if the backfill rebuilds its state. afterBackfill leaves out a computed
+// step that reads only tables, because the scan includes the changes in flight. It also leaves out
+// a lookup with the action Reenter, if Forward gives its records new keys (TakesInFlight).
 //
 // Two kinds get FormerPrefix, so that the restore neither uses their records nor silently drops
 // them. One is any other computed lookup, whose records mix the stream with outdated rows. The
@@ -75,8 +76,8 @@ func afterBackfill(list decision.List, destinations []string) (remaining []strin
 		switch {
 		case i < 0:
 			remaining = append(remaining, name)
-		// Forward takes these records, so their destination is left out. So is that of a computed
-		// reader which matches no case.
+		// Forward takes these records, so their destination is left out. A computed step that
+		// matches no case of this switch is left out too, because the scan replaces its records.
 		case action.Get[*action.Reenter](list[i].Actions).TakesInFlight():
 		case list[i].ComputedAs() == action.Lookup || action.Has[action.RefuseInFlight](list[i].Actions):
 			remaining = append(remaining, FormerPrefix+name)

@@ -12,8 +12,8 @@ import (
 )
 
 // A step may store more columns than anything reads. If a join stores (id, price, note) and selects
-// only the first two, an edit can change note without harm. StoredInputs gives the first list, and
-// ReadFromStored the second.
+// only the first two, an edit can change note without harm. StoredInputs returns the stored columns
+// (id, price, note), and ReadFromStored those that are read (id, price).
 //
 // ../../doc.go defines "blueprint".
 
@@ -21,7 +21,7 @@ import (
 var InputArgs = [...]string{dag.InputArg, dag.SecondInputArg}
 
 // StoredInputs returns the format and the columns of each input of o, or nil if they are unknown.
-// state is the decoded state of o, which has that description for a stage.
+// state is the decoded state of o. A stage describes its input there, and an operator in o.Step.
 func StoredInputs(o *blueprint.OperatorBlueprint, state verb.State) []keyed.Values {
 	if s, ok := state.(*stage.State); ok {
 		return []keyed.Values{s.Values}
@@ -30,17 +30,21 @@ func StoredInputs(o *blueprint.OperatorBlueprint, state verb.State) []keyed.Valu
 }
 
 // DescribesInput reports whether the blueprint describes the input records of a step as a part of
-// its state. The general rules for stored records then cover them.
+// its state. If it does so in both plans, the comparison of the two states also decides whether
+// the stored records fit, and how to convert them.
 func DescribesInput(o *blueprint.OperatorBlueprint) bool {
 	_, described := o.StateArgs[dag.InputArg]
 	return described || o.StateKind == stage.Order
 }
 
-// ReadFromStored returns the columns that can affect a result, of the rows that an operator or a
-// stage of now has stored for one side. Without a graph, all can. The stages Rows and Merge store
-// results, so the demand of the owner's readers decides. Other steps store input of the owner.
-// TracedColumns gives the part that the owner needs, such as id and price for a top by price whose
-// reader takes only the id.
+// ReadFromStored returns the columns of stored rows that can affect a result. The rows are those
+// that o, an operator or a stage of now, has stored for one side. If now has no graph, that cannot
+// be traced, so all columns count.
+//
+// The stages Rows and Merge (which ends a foreign-key join) store results of their owner. There,
+// the columns count that the owner's readers use. Other steps store input of the owner, and the
+// columns count that the owner needs. For example, a top by price whose reader takes only the id
+// needs id and price.
 func ReadFromStored(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint, side int) needed.Columns {
 	switch g, owner := blueprint.GraphOf(now), stepname.Owner(o.Name); {
 	case g == nil:

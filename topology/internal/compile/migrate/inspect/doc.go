@@ -1,9 +1,10 @@
 // Package inspect answers questions about the steps of one plan, for the code that compares the
 // plan in a checkpoint with an edited pipeline. A parameter called now is the new plan, which has
-// the graph and the verbs. The step in question may still be a stored one.
+// the graph and the verbs. A step that is passed along with it may be from either plan.
 //
 // The comparison must not import the verbs. To learn whether a step has a TTL, for example,
-// [HasTTL] decodes the step's description of its state, and calls a method if that has one.
+// [HasTTL] decodes the step's description of its state, and calls the description's method
+// for that question, if it has one.
 //
 // Many functions ignore an error from that decoding, because migrate.Compare reports it as a loss
 // of the step's state. blueprint.GraphOf is nil for a plan that was parsed and not compiled.
@@ -21,8 +22,8 @@
 //	             time, and Rows stores the results as a table.
 //	reader       An operator or a sink that takes the results of a source or an operator.
 //	side         The left or the right input of a join. Other verbs have only the left side.
-//	backfill     A recomputation: the job scans stored tables, which is to send their rows again, to
-//	             compute new or changed readers (package recompute).
+//	backfill     A recomputation: the job sends the rows of stored tables again, which is called a
+//	             scan, to compute new or changed readers (package recompute).
 //	top          The verb that keeps the first N rows of each key. SQL's ROW_NUMBER becomes a top.
 //	running      Of an aggregate: it has no window.
 //	added verb   A verb from a Go program that embeds Weir.
@@ -32,8 +33,8 @@
 //	             time. The original gives the other readers their results at once.
 //	on arrival   Without waiting for the watermark.
 //	clock        Where the times of a source come from: a field, or the Kafka timestamp.
-//	broadcast    Of a lookup: it does not find its rows by the key of their table, so it copies the
-//	             table to its lanes.
+//	broadcast    Of a lookup: it does not find its rows by the key of their table, so it stores
+//	             copies of the whole table; see lane.
 //	lane         One of a few fixed keys under which a lookup can store a copy of its whole table.
 //	             It is unrelated to the lanes of a call to a service.
 package inspect

@@ -32,14 +32,15 @@ type RowRanker interface {
 	// RanksSeveral reports whether a list can have more than one row.
 	RanksSeveral() bool
 	HasTTL() bool
-	// EditsAsAggregate reports whether the top never emits a stored row again, and has replaced an
-	// aggregate.
+	// EditsAsAggregate reports whether the top holds only the last row of each key, for a query that
+	// earlier releases ran as an aggregate.
 	EditsAsAggregate() bool
-	// StartsSlots reports whether the only change from was is in the number that ends each row's
-	// key. That was the row's rank, and is now a slot, which stays the same when the rank changes.
+	// StartsSlots reports whether this state differs from the stored state (was) only in the number
+	// that ends each row's key. That number used to be the row's rank. It is now a slot, which stays
+	// the same when the rank changes.
 	StartsSlots(was verb.State) bool
-	// NeedsTimers reports whether the entries that were stored as was need other timers, as when
-	// the top gains or loses a TTL.
+	// NeedsTimers reports whether the entries of the stored state (was) need other timers now, as
+	// when the top gains or loses a TTL.
 	NeedsTimers(was verb.State) bool
 	// WithTimers returns the stored entries with those timers. groups and taken are the
 	// checkpoint's number of key groups and its time.
@@ -51,7 +52,7 @@ func TopOf(o *blueprint.OperatorBlueprint) RowRanker {
 	if o == nil || o.StateKind != TopKind {
 		return nil
 	}
-	state, _ := blueprint.StateOf(nil, o) // Compare reports the error
+	state, _ := blueprint.StateOf(nil, o) // migrate.Compare reports the error
 	if ranker, ok := state.(RowRanker); ok && ranker.EmitsRows() {
 		return ranker
 	}
@@ -64,17 +65,21 @@ func RanksSeveral(b *blueprint.Blueprint, step string) bool {
 	return ranker != nil && ranker.RanksSeveral()
 }
 
-// EditsAsAggregate reports whether o is a top with the last row of each key, and with top.latest or
-// a TTL. Earlier releases ran those queries as aggregates, so the top must accept the same edits.
+// EditsAsAggregate reports whether o is a top with the last row of each key, and with the option
+// latest or a TTL. Earlier releases ran those queries as aggregates, so the top must accept the
+// same edits.
 func EditsAsAggregate(o *blueprint.OperatorBlueprint) bool {
 	s := TopOf(o)
 	return s != nil && s.EditsAsAggregate()
 }
 
 // ShowsNoStoredRow reports whether o is a top whose stored rows never reach a reader again, so that
-// a missing column in them does no harm. It keeps only the last row of each key, and has no table
-// that would emit the old row. It has no event time either, so records wait in it only in a
-// backlog.
+// a missing column in them does no harm. Three things must hold:
+//
+//   - The top keeps only the last row of each key, which a new row replaces.
+//   - It has no stage Rows, which would emit the old row together with the new one.
+//   - It has no event time. Otherwise it would store records until the watermark passes, and emit
+//     them then. Without event time, records wait in it only in a backlog.
 func ShowsNoStoredRow(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
 	return EditsAsAggregate(o) && !TopOf(o).HasEventTime() && b.Operator(o.Name+stepname.Rows) == nil
 }

@@ -8,8 +8,8 @@ import (
 )
 
 // These helpers word the messages about an edit. A column of a SQL job may have a generated name
-// such as sum$9dac62ce8162. Its formula is in one of the steps upstream, so the wording needs
-// those.
+// such as sum$9dac62ce8162. A message shows the column's formula instead. That formula may be in
+// any step upstream, so the helpers collect all those steps.
 
 // WordingOf returns the Wording that replaces generated names in the messages about a step of b.
 func WordingOf(b *blueprint.Blueprint, step string) steps.Wording {

@@ -16,9 +16,11 @@ import (
 // state. This file recognizes such a rename, and sets the option previously as a user would in a
 // pipeline file.
 
-// withFormerNames returns a copy of now in which an operator has Previously if it takes the place
-// of exactly one removed operator, and no other could. Without compiler.follow_renames, it returns
-// now itself, and only an explicit previously moves state to another name.
+// withFormerNames returns a copy of now in which each renamed operator has its old name in the
+// field Previously. An operator counts as renamed if it does the same work as exactly one removed
+// operator (samePlace), and no other new operator does that work too. Without
+// compiler.follow_renames, it returns now itself, and only an explicit previously moves state to
+// another name.
 func withFormerNames(before, now *blueprint.Blueprint) *blueprint.Blueprint {
 	if !blueprint.SettingsOf(now).FollowRenames {
 		return now
@@ -29,8 +31,8 @@ func withFormerNames(before, now *blueprint.Blueprint) *blueprint.Blueprint {
 		for i := range now.Operators {
 			is := &now.Operators[i]
 			p := diff.NewPair(before, now, was, is)
-			// Only an operator that can have entries, and continues no stored one yet, can take
-			// them over.
+			// To take over the state, the new operator must be able to store state itself, and must
+			// not already continue another stored operator.
 			if inspect.OwnsEntries(now, is) && blueprint.Predecessor(before, is.Name, is.Previously) == nil && samePlace(p) {
 				pairs = append(pairs, p)
 			}
@@ -53,8 +55,8 @@ func withFormerNames(before, now *blueprint.Blueprint) *blueprint.Blueprint {
 	return &named
 }
 
-// removedOwners returns the stored operators with entries that no new operator claims by its name
-// or by previously. It leaves out those that the user has asked to drop (Dropping).
+// removedOwners returns the stored operators that can have state, and that no new operator claims
+// by its name or by previously. It leaves out those that the user has asked to drop (Dropping).
 func removedOwners(before, now *blueprint.Blueprint) (removed []*blueprint.OperatorBlueprint) {
 	for i := range before.Operators {
 		was := &before.Operators[i]
@@ -78,7 +80,8 @@ func samePlace(p diff.Pair) bool {
 		return false
 	}
 
-	// Matching overwrites spellings, and this pair is only a candidate, so it works on copies.
+	// The next two calls rewrite the stored operator's expressions to the new spelling where both
+	// mean the same. This pair is only a candidate, so they must work on copies.
 	p.Was, p.Is = new(*p.Was), new(*p.Is)
 	newKeyMatcher(p.Before, p.Now).match(p)
 	matchQuotes(p)

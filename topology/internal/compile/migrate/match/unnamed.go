@@ -13,8 +13,8 @@ import (
 )
 
 // A rollback replays from a savepoint with a corrected query, and a corrected sum should continue
-// from its saved value. If the sum has no alias, nothing names it in both versions but the way in
-// which its result is used, such as the output column that it fills.
+// from its saved value. If the sum has no alias, the two versions share no name for it. It can then
+// be recognized only by how its result is used, such as the output column that it fills.
 //
 // For SELECT SUM(amount) / 100 AS euros, the use is roughly "euros = this sum / 100". It is the
 // same for SUM(amount - discount) / 100 AS euros, so the second sum continues the first.
@@ -23,9 +23,10 @@ import (
 // each. SQL names an aggregate without an alias after its call, so SUM(amount - discount) has
 // neither the name nor the call of SUM(amount). Two such fields match if no other unmatched field
 // has the same function and is read in the same way. At least one of the two names must be
-// generated. Match gives the index of the stored field that each new one continues, or -1.
+// generated. Two different names that the user has chosen are not matched here.
 func matchByColumns(p diff.Pair, stored accumulate.Fields) {
 	current := blueprint.Accumulators(p.Is)
+	// sources has, for each new field, the index of the stored field that it already continues, or -1.
 	sources := current.Match(stored)
 	removed, added := map[string][]*accumulate.Field{}, map[string][]string{}
 	for i, was := range stored {

@@ -12,16 +12,22 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 )
 
-// A step does not always find its entries under its own name. The table of a top may have stored
-// nothing, and borrow the top's rows. It can go on that way, unless a backfill must mark its rows
-// for a scan: then it needs its own copy. This last pass makes such choices, and
-// convert/checkpoint.go acts on them.
+// A step does not always find its entries under its own name. The state of a top already has all
+// its result rows, so the table of those results may store nothing, and read (borrow) the rows from
+// the top. The table can go on that way after an edit, unless a backfill must scan it. A scan
+// records its progress in marks on the table's entries, so the table then needs its own copy of the
+// rows. This last pass makes such choices, and convert/checkpoint.go acts on them.
 //
 // ../../doc.go defines "top", "transition" and "backfill".
 
 // LocateEntries tells each transition how to read the checkpoint. conversion is the result of
-// match.Released, which has adapted the stored plan if an earlier release wrote it. Only the
-// wording of the transitions may change afterwards.
+// match.Released, which has adapted the stored plan if an earlier release wrote it. LocateEntries
+// relies on what the other passes have decided, so later passes may change only the messages of the
+// transitions.
+//
+// It handles three cases in which entries are stored elsewhere: tables that borrow from a top,
+// tables that the stored plan omitted and that the restore makes from their operator's state
+// (addOmittedTables), and stars, which are several joins that store a common table only once.
 func LocateEntries(c *decision.Comparison, conversion released.Conversion) {
 	noteRankings(withOmittedTables(c, conversion.Before), conversion.Now, conversion, c.List)
 	noteOmittedTables(c)
@@ -29,8 +35,8 @@ func LocateEntries(c *decision.Comparison, conversion released.Conversion) {
 }
 
 // noteRankings sets the Checkpoint of each transition, and adds the actions for the tops and for
-// the tables that borrow their rows. Such a table also needs its own copy if its top starts empty
-// (OutliveTop).
+// the tables that borrow their rows. Such a table needs its own copy of the rows if it is scanned,
+// or if it keeps its rows while its top starts empty (OutliveTop).
 func noteRankings(before, now *blueprint.Blueprint, conversion released.Conversion, list decision.List) {
 	for i := range list {
 		t := &list[i]

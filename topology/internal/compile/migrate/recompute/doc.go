@@ -6,10 +6,12 @@
 // To scan a table is to send its stored rows again. To compute a reader is to make its state from
 // such a scan. These names of other packages recur:
 //
-// Mirrors, in a step of a blueprint, names the steps from which its state is made: shops.rows for a
-// count total over that table, and total for total.rows. Copied is true if the step has a sorted
-// copy. blueprint.GraphOf is nil for a plan that was parsed and not compiled, which gets no
-// backfill.
+// A blueprint, also called a plan, is the description of a pipeline that a checkpoint stores. Each
+// of its steps has the field Mirrors, which names the steps from which its state is made. If the
+// operator total counts the rows of the table shops, then total mirrors shops.rows, and total.rows
+// mirrors total. Copied is true if the step has a sorted copy. blueprint.GraphOf returns the
+// compiled pipeline (the graph) of a plan, and nil for a plan that was only parsed from its stored
+// form. No backfill is planned if the new plan has no graph.
 //
 // An operator of the graph is Keyed if it has state. It Unpacks if its readers see its table as a
 // stream. It MakesFinal if it emits final rows. It MakesTable if its verb's results are a table, as
@@ -18,11 +20,12 @@
 //
 // Most functions are methods of the planner in planner.go. Its list has the transitions, in which
 // From is the stored name of a step, and To the new one. The field Backfill of the stored plan
-// describes a backfill that is unfinished. A backfill gets backfill.SecondVersion if it uses a
-// feature that the first version of that description lacks.
+// describes a backfill that is unfinished. That description has a version. It is set to
+// backfill.SecondVersion if the backfill uses a feature that the first version lacks, so that a
+// release without the feature refuses the checkpoint.
 //
-// Here the stored counts have the wrong key. The table shops still has all rows, so nothing is
-// lost.
+// In the following example, an edit changes the key of a count, so the stored counts are useless.
+// The table shops still has all rows, so nothing is lost.
 //
 // Example:
 //
@@ -63,8 +66,9 @@
 //	queue        The part of a step's state that has its timers and its waiting records, which are
 //	             the input records that the step has yet to process.
 //	clock        Where the times of a source come from: a field, or the Kafka timestamp.
-//	broadcast    Of a lookup: it does not find its rows by the key of their table, so it copies the
-//	             table to its lanes.
+//	broadcast    A lookup is a join that adds the current row of a table to each record. It is a
+//	             broadcast lookup if it does not match by the table's key, and so needs a copy
+//	             of the whole table in each of its lanes.
 //	lane         One of a few fixed keys under which a lookup can store a copy of its whole table.
 //	             It is unrelated to the lanes of a call to a service.
 package recompute

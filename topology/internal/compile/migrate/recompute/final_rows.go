@@ -36,8 +36,8 @@ import (
 // may have a sorted copy.
 func (p *planner) needsNoExpiredRows(o *dag.OperatorNode) bool {
 	table := inspect.TableOf(p.now, o.From[0])
-	// The table must keep its rows, or be the result of another such reader, which computeOpenRows
-	// has given RefuseInFlight.
+	// The table must keep its rows, or be the result of another such reader. Those are recognized by
+	// the action RefuseInFlight, which computeOpenRows gives them.
 	if table == "" || p.tables[table] != keptTable && !action.Has[action.RefuseInFlight](p.list.To(table).Actions) {
 		return false
 	}
@@ -56,7 +56,7 @@ func (p *planner) needsNoExpiredRows(o *dag.OperatorNode) bool {
 	if !p.sameTable(was.From[0], o.From[0]) {
 		return false
 	}
-	if p.keptLatest(o) {
+	if p.keptLatest(o) { // o is a last_row, and was one with the same options and columns
 		return was.Key == p.now.Operator(o.Name).Key
 	}
 
@@ -74,8 +74,12 @@ func (p *planner) mayHoldChanges(o *dag.OperatorNode) bool {
 }
 
 // computeOpenRows computes a reader for which needsNoExpiredRows holds, from the rows that have not
-// expired. A change in flight may be the last one of an expired row, so the scan cannot replace it.
-// A FinalCarrier, such as last_row, also saves its own final rows.
+// expired. A last_row operator, whose state is a FinalCarrier, also keeps the final rows that it
+// still needs.
+//
+// The restore normally drops the in-flight records of a computed reader, because the scan repeats
+// their effect. Here one may be the last change of an expired row, which the scan lacks. The action
+// RefuseInFlight keeps the restore from dropping it silently.
 func (p *planner) computeOpenRows(o *dag.OperatorNode) error {
 	if err := p.compute(o, o.From); err != nil {
 		return err
@@ -91,8 +95,8 @@ func (p *planner) computeOpenRows(o *dag.OperatorNode) error {
 }
 
 // carryFinalRows makes the restore drop the state of o, except for the final rows that share their
-// keys with open rows; see ../convert/final_rows.go. It reports a loss for each of the two problems
-// above that it cannot rule out.
+// keys with open rows; see ../convert/final_rows.go. It reports a loss if those final rows cannot
+// be converted, and one if the last change of an expired row may still wait in o.
 func (p *planner) carryFinalRows(o *dag.OperatorNode, carrier action.FinalCarrier) {
 	t, rows := p.list.To(o.Name), p.list.To(o.Name+stepname.Rows)
 	f := &action.KeepFinalRows{
@@ -115,8 +119,8 @@ func (p *planner) carryFinalRows(o *dag.OperatorNode, carrier action.FinalCarrie
 	// No change can wait in o, so none is lost.
 	case !p.mayHoldChanges(o):
 	// The table has waited for the watermark itself, so its changes seldom wait again in o. With
-	// Strict, the restore fails if a change that makes a row final still waits. With --drop-state
-	// (Unconverted), no check may fail.
+	// Strict, the restore fails if a change that makes a row final still waits. A start with
+	// --drop-state for this step (Unconverted) must always succeed, so it gets the loss instead.
 	case p.wasSorted(o.From[0]) && !slices.Contains(p.before.Unconverted, t.From):
 		f.Strict = true
 		t.Do(action.CheckValues{})
@@ -128,8 +132,8 @@ func (p *planner) carryFinalRows(o *dag.OperatorNode, carrier action.FinalCarrie
 }
 
 // finalColumns returns the conversion of the final rows of o. It returns nil if a value may not fit
-// its new type (Checked), or could end up in another column. It also does if columns are both added
-// and removed, because that may be a rename, which would lose the values.
+// its new type (Checked), or could end up in another column. It also returns nil if columns are both
+// added and removed, because that may be a rename, which would lose the values.
 func (p *planner) finalColumns(o *dag.OperatorNode) *keyed.Reshaping {
 	was, is := p.before.Operator(p.list.To(o.Name).From), p.now.Operator(o.Name)
 	were, are := was.Step.Inputs, is.Step.Inputs

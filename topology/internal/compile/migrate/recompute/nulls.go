@@ -25,8 +25,9 @@ const storedRowsHaveTheColumnsInUse decision.Rule = "StoredRowsHaveTheColumnsInU
 
 // announceNulls adds a change for each column that stored rows lack and the pipeline reads. It
 // notes the unread ones in action.RememberNulls, and the next edit gets them from
-// blueprint.LackingOf. It skips a step that holds records only in a backlog, which package waiting
-// judges, and a top that never emits a stored row again.
+// blueprint.LackingOf. It skips two kinds of steps. One stores records only while it sorts a
+// backlog, and the package named waiting checks those records. The other is a top that never emits
+// a stored row again; see noteHiddenNulls.
 func announceNulls(before, now *blueprint.Blueprint, list decision.List) {
 	for i := range list {
 		t := &list[i]
@@ -45,7 +46,8 @@ func announceNulls(before, now *blueprint.Blueprint, list decision.List) {
 // earlier edits. For a join, those names include the side, as in left.note.
 func announceNullsOf(t *decision.Transition, now *blueprint.Blueprint, earlier []string) {
 	is := now.Operator(t.To)
-	state, _ := blueprint.StateOf(blueprint.VerbsOf(now), is) // the step would start empty after an error
+	// StateOf cannot fail here: such a step would start empty, and announceNulls skips those.
+	state, _ := blueprint.StateOf(blueprint.VerbsOf(now), is)
 	inputs := inspect.StoredInputs(is, state)
 	announce := func(field, reason string) {
 		t.Break(storedRowsHaveTheColumnsInUse, decision.Change{
@@ -134,8 +136,8 @@ func earlierNulls(
 }
 
 // renameHiddenNulls replaces the stored plan's list for the table of owner by the result of
-// earlierNulls. That table is an omitted one (omitted_tables.go), which is made from converted rows
-// and so has the new names.
+// earlierNulls. The checkpoint does not have that table (omitted_tables.go). The restore makes it
+// from the converted rows of owner, so its columns already have their new names.
 func renameHiddenNulls(c *decision.Comparison, owner *decision.Transition) {
 	lacking := blueprint.Lacking{}
 	maps.Copy(lacking, blueprint.LackingOf(c.Before))

@@ -17,7 +17,7 @@ import (
 //	scores.rows -> top with output: changes -> map keyed by position, with table: true
 //
 // A top with output: changes emits a stream. If its only reader stores that stream by position, the
-// two operators together make a table of a table, and a backfill computes them as one.
+// two operators together turn one table into another, and a backfill computes them as one.
 //
 // The top emits records such as "position 2 is now Ann". The map stores the last one of each
 // position, so its table is the current ranking.
@@ -25,7 +25,8 @@ import (
 // ../../doc.go defines "backfill", "stage" and "top".
 
 // positioner is a verb.State that tells whether its results are the positions of a table's ranking.
-// column is the field of a result that has the position.
+// column is the field of a result that has the position. The state of a top implements it, and
+// positionStore tests for it.
 type positioner interface {
 	Positions() (column string, ok bool)
 }
@@ -93,7 +94,8 @@ func (p *planner) storeOf(o *dag.OperatorNode) *dag.OperatorNode {
 }
 
 // computeStore returns storeOf(o). If that is not o itself, it becomes a reader of the backfill
-// too.
+// too. The first version of the stored description of a backfill does not know such readers, so the
+// version is raised.
 func (p *planner) computeStore(o *dag.OperatorNode) *dag.OperatorNode {
 	store := p.storeOf(o)
 	if store != o {

@@ -23,12 +23,12 @@ import (
 // stays.
 const removedStateIsRedundant decision.Rule = "RemovedStateIsRedundant"
 
-// addRemovals adds a transition for each stored step that no step continues. Suppose that a is
-// renamed to b, and the stored plan had a b too. That b is then replaced, which is reported only if
-// it had state.
+// addRemovals adds a transition for each stored step that no step continues. A rename can remove a
+// step too. Suppose that the operator "a" is renamed to "b", and the stored plan had another
+// operator "b". That old "b" is replaced, and it gets a transition only if it had state.
 func addRemovals(c *decision.Comparison) {
-	// taken has the stored steps that need no transition of their own. In the example, replaced
-	// maps b to a.
+	// taken has the stored steps that need no transition of their own. replaced maps the name of a
+	// replaced operator to the stored name of its replacement: "b" to "a" above.
 	taken, replaced := map[string]bool{}, map[string]string{}
 	for _, p := range c.Pairs {
 		if other := c.Before.Operator(p.Is.Name); other != nil && other != p.Was { // another operator had the name
@@ -87,12 +87,15 @@ func removal(
 	return t
 }
 
-// sequenceIsObsolete reports whether a stored step is a stage Sequence that can go.
+// sequenceIsObsolete reports whether a stored step is a Sequence stage whose state can be dropped
+// without a loss.
 //
-// A count on arrival may emit 1 for 10:05, and then 2 for 10:00. The stage remembers 10:05, so that
-// a reader which sorts gets the 2 last. Those times are needless if the results no longer have
-// event time, or if no earlier result can be waiting downstream. They are also needless if the
-// operator continues as its sorted copy, which never had the stage.
+// A count that does not wait for the watermark may emit the value 1 with the time 10:05, and then
+// the value 2 with the time 10:00. A reader that sorts by time would end with 1. The Sequence stage
+// prevents that: it stores the time 10:05, and moves the second result after the first. The stored
+// times are needless if the results no longer have event time, or if no earlier result can be
+// waiting downstream. They are also needless if the operator continues as its sorted copy, which
+// never had the stage.
 func sequenceIsObsolete(stored *blueprint.OperatorBlueprint, before, now *blueprint.Blueprint) bool {
 	g := blueprint.GraphOf(now)
 	if g == nil || stored.StateKind != stage.Sequence {
@@ -112,8 +115,8 @@ func sequenceIsObsolete(stored *blueprint.OperatorBlueprint, before, now *bluepr
 		before.Operators = slices.DeleteFunc(before.Operators, isTable)
 	}
 
-	// The operator had a sorted copy, and the stage had none. With OnlySorted, only that copy
-	// remains.
+	// onlyInOriginal is true if the operator had a sorted copy that ran without the stage. If the
+	// new plan keeps only that copy (OnlySorted), nothing needs the stage.
 	onlyInOriginal := !stored.Copied && before.Operator(owner.Name).Copied
 	return !owner.Out.Timed || onlyInOriginal && g.OnlySorted(owner.Name) ||
 		!inspect.WaitsBehind(g.Verbs, before, owner.Name)
@@ -134,13 +137,15 @@ func (p *planner) followsFromTables(step string) bool {
 		return p.kindOf(p.before, makerOf(verbs, p.before, o.Name)) == action.TableMaker
 	}
 	// The state is not redundant if no backfill can compute it, if a topic still needs its keys for
-	// tombstones, or if it includes expired rows, which no table has.
+	// tombstones, or if rows have expired in it or upstream, because a scan would no longer find
+	// those rows.
 	if !computed(p.before.Operator(step)) || p.leavesKeys(step) || p.followsExpiry(p.before, stepname.Owner(step)) {
 		return false
 	}
 
-	// Go upstream to the sources, or to the tables that no backfill can compute. Each must be a
-	// table that continues.
+	// Find the tables that a backfill would have to scan: walk upstream past each operator that can
+	// be computed or stores no table. Wherever the walk ends, there must be a stored table that
+	// keeps its state in this edit.
 	origins := blueprint.Skipping(p.before, []string{stepname.Owner(step)}, func(o *blueprint.OperatorBlueprint) bool {
 		return computed(o) || p.before.Operator(o.Name+stepname.Rows) == nil
 	})
@@ -150,8 +155,9 @@ func (p *planner) followsFromTables(step string) bool {
 	})
 }
 
-// leavesKeys reports whether a removed table has keys in a topic that the pipeline still writes,
-// and no scan takes them over to delete the stale ones; see sink_keys.go.
+// leavesKeys reports whether removing a table would leave stale rows in a topic that the pipeline
+// still writes. The table knows which keys it has written there. Those rows are deleted only if the
+// scan of another table inherits the keys (InheritKeys); see sink_keys.go.
 func (p *planner) leavesKeys(step string) bool {
 	if p.before.Operator(step).StateKind != stage.Rows {
 		return false

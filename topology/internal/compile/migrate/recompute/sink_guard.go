@@ -13,19 +13,22 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/sinkkeys"
 )
 
-// A backfill writes a tombstone for each former key without a row. If the keys change from 7 to
-// {"id":7}, Kafka has two different keys, but PostgreSQL has one row. The tombstone for 7 could
-// then delete the new row. A guard lets only the tombstones through whose keys are written like the
-// new ones. That way of writing is called the notation.
+// A backfill lists the keys that a sink's topic had before the edit, and writes a tombstone for
+// each one that no longer has a row. If the keys change from 7 to {"id":7}, Kafka has two different
+// keys, but PostgreSQL has one row. The tombstone for 7 could then delete the new row. A guard lets
+// only the tombstones through whose keys are written like the new ones. That way of writing is
+// called the notation.
 //
 // ../../doc.go defines "backfill".
 
-// guard returns the guard for the tombstones of a sink, and warns of it. Only a topic that goes to
-// a database needs one. A sink with its own key (TableKey) does not, because it computes the keys
-// of rows and tombstones alike.
+// guard returns the guard for the tombstones of a sink, and warns the user that stale rows may
+// remain. Only a topic that goes to a database needs one. A sink with its own key (TableKey) does
+// not, because it computes the keys of rows and tombstones alike.
 //
-// The Example is a key in the new notation, for a subtask that has no row to learn it from. It is a
-// list such as [0,""] for several columns. For one column it is 0, which stands for any bare value.
+// A subtask learns the new notation from the keys of its rows. While it has no row, it uses
+// Guard.Example, a sample key. That is a list such as [0,""] for several columns. For one column it
+// is 0, which stands for any bare value. It is empty if the types of the key do not determine the
+// notation.
 func (p *planner) guard(in sinkInput) backfill.Guard {
 	writers := inspect.SinksOfSameTopic(p.now, in.Name)
 	i := slices.IndexFunc(writers, dag.WritesDatabase)
@@ -49,17 +52,18 @@ func (p *planner) guard(in sinkInput) backfill.Guard {
 	return backfill.Guard{On: true}
 }
 
-// mayChangeNotation reports whether the scan may list keys that were made in another way than those
-// of its rows. That is also so if an unfinished backfill has needed a guard, because its keys may
-// still be listed.
+// mayChangeNotation reports whether the former keys for which the scan writes tombstones may have
+// been made in another way than the keys of its rows. That is also so if an unfinished backfill has
+// needed a guard, because its keys may still be listed.
 func (p *planner) mayChangeNotation(in sinkInput) bool {
 	return slices.ContainsFunc(p.before.Sinks, func(k blueprint.SinkBlueprint) bool {
 		return k.Topic == in.Topic && slices.ContainsFunc(k.From, func(stream string) bool {
 			if unfinished := p.before.Backfill.Sink(k.Name, stream); unfinished != nil && unfinished.Guard.On {
 				return true
 			}
-			// The stored sink has computed its own keys, and the scan lists them as the topic has
-			// them. So that key expression is compared, and not the key of the stored table.
+			// The stored sink has computed its own keys (TableKey), and the scan inherits them in
+			// the form that they have in the topic. So that key expression is compared, and not the
+			// key of the stored table.
 			if k.TableKey != "" && in.inherits {
 				return !sinkkeys.SameTypedColumns(k.TableKey, p.now.Operator(in.table).Key)
 			}

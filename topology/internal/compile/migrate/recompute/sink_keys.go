@@ -17,10 +17,11 @@ import (
 // Suppose that a sink has written the table all_shops, and now writes open_shops. Its topic still
 // has the closed shops, and the new table does not know their keys.
 //
-// A topic has at most the keys of the table that has written it. If an edit gives the topic another
-// table, or gives that table other keys, the restore adds the former keys to the scan of the new
-// table. The scan then writes a tombstone for each one without a row. Rows and tombstones of one
-// key come from one subtask, so they cannot overtake each other.
+// Each row in the topic came from the former table, so that table's stored keys cover all rows that
+// may need deleting. If an edit gives the topic another table, or gives that table other keys, the
+// restore adds those former keys to the scan of the new table. The scan then writes a tombstone for
+// each one without a row. Rows and tombstones of one key come from one subtask, so they cannot
+// overtake each other.
 //
 // ../../doc.go defines "backfill".
 
@@ -30,7 +31,8 @@ import (
 //
 // in is one input of a sink; see sinks.go. The topic must have one input before and after the edit,
 // and be neither chosen for each record (Routed) nor delivered to a service. No flat_map may lie
-// between either table and the sink, because the keys of its results are not those of the table.
+// between either table and the sink (inspect.Expansions counts them), because the keys of its results
+// are not those of the table.
 func (p *planner) inherit(in sinkInput) bool {
 	streams := inspect.WrittenTo(p.before, in.Topic)
 	// With several inputs, a tombstone could delete the row of another input. With Routed, the
@@ -38,7 +40,9 @@ func (p *planner) inherit(in sinkInput) bool {
 	if len(streams) != 1 || in.shared || in.Routed || in.delivered || p.mixesKeys(in) {
 		return false
 	}
-	if p.followsExpiry(p.now, in.stream) { // a key without a row may have a final result in the topic
+	// If rows expire on the way to the sink, a key without a stored row may still have a valid, final
+	// result in the topic.
+	if p.followsExpiry(p.now, in.stream) {
 		return false
 	}
 
@@ -69,11 +73,13 @@ func (p *planner) inherit(in sinkInput) bool {
 	return true
 }
 
-// translateFormer returns the translation of the keys of a stored table, which a sink has written
-// with the key expression was. It turns each into the key of the new table that gives the same key
-// in the topic. was and in.TableKey are empty for a sink that writes the keys of its table as they
-// are. The zero Translation changes no key. The bool is false if there is no translation. layout
-// describes the parts of the new table's key.
+// translateFormer returns a translation that turns each key of the stored table into the key of the
+// new table that gives the same key in the topic. The zero Translation changes no key. The bool is
+// false if there is no translation.
+//
+// The parameter was is the former key expression of the sink, and in.TableKey is the new one. Each
+// is empty for a sink that writes the keys of its table as they are. The variable layout describes
+// the parts of the new table's key.
 func (p *planner) translateFormer(table, was string, in sinkInput) (sinkkeys.Translation, bool) {
 	layout, only := keycover.LayoutOf(blueprint.GraphOf(p.now), in.stream), p.onlyKey(in.table)
 	formerMaker, maker := p.before.Operator(stepname.Owner(table)), p.now.Operator(stepname.Owner(in.table))
@@ -115,8 +121,9 @@ func (p *planner) listsFormerKeys(topic string) bool {
 	return p.halfWritten(topic) && p.before.Backfill.Version == backfill.SecondVersion
 }
 
-// mixesKeys reports whether one sink of a table computes its keys and another does not. The former
-// keys of the second may have any form, which the first could misread.
+// mixesKeys reports whether one sink of a table computes its keys and another does not. All sinks of
+// a table get the same scan. The former keys that it has for the second sink may have any form, and
+// the first sink's expression could turn one into the key of a valid row, and so delete that row.
 func (p *planner) mixesKeys(in sinkInput) bool {
 	ofTable := func(stream string) bool { return inspect.TableOf(p.now, stream) == in.table }
 	return slices.ContainsFunc(p.now.Sinks, func(k blueprint.SinkBlueprint) bool {
@@ -124,8 +131,9 @@ func (p *planner) mixesKeys(in sinkInput) bool {
 	})
 }
 
-// warnOfFormerKeys warns a sink that moves from a table which the job keeps to one that starts
-// empty. Such a table has no scan. If the former table is removed, that is reported as a loss.
+// warnOfFormerKeys warns if a sink moves from a table which the job keeps to one that starts empty.
+// The new table has no scan, so nothing deletes the former keys from the topic. If the former table
+// is removed, no warning is needed, because the removal is already reported as a loss.
 func (p *planner) warnOfFormerKeys(in sinkInput) {
 	for _, former := range inspect.WrittenTo(p.before, in.Topic) {
 		table, _ := inspect.TablePath(p.before, former)

@@ -49,9 +49,11 @@ type sinkInput struct {
 	refills bool
 }
 
-// sink adds an input of a sink to the backfill, unless its topic has the right rows already. A
-// table that starts empty has nothing to scan. An input that is no table counts as emptyTable too,
-// which is the zero value.
+// sink adds an input of a sink to the backfill, unless its topic has the right rows already.
+//
+// p.tables tells whether a table starts empty, keeps its rows or is recomputed. One that starts empty
+// has nothing to scan. An input that is no table is missing from p.tables, and so counts as
+// emptyTable too, which is the zero value.
 func (p *planner) sink(k *blueprint.SinkBlueprint, stream string) error {
 	in := sinkInput{SinkBlueprint: k, stream: stream, table: inspect.TableOf(p.now, stream)}
 	if in.table != "" && p.tables[in.table] == emptyTable {
@@ -120,7 +122,8 @@ func (p *planner) hasTable(stored []string, stream string) bool {
 // checkTombstones returns an error if a tombstone of a recomputed table could delete a valid row.
 func (p *planner) checkTombstones(in sinkInput) error {
 	switch {
-	// A table that keeps its rows has no former keys of its own.
+	// Only a recomputed table can lose keys. One that keeps its rows scans just its current keys, and
+	// any that inherit has found safe to add.
 	case p.tables[in.table] != recomputedTable:
 	// With mixesKeys, another sink writes the table's keys unchanged, and may need the former ones.
 	case p.misreadsFormerKeys(in) && !in.inherits && (in.replaces || p.mixesKeys(in)):
@@ -171,8 +174,8 @@ func (p *planner) fill(in sinkInput) {
 			"the rows of %s come from other lists now, and the topic %s keeps the keys that only the former rows had; "+
 				rebuildOrMove, p.name(in.stream), in.Topic)
 	case in.replaces || in.inherits:
-		// Only a topic that goes to a database can have a Guard for its tombstones; see
-		// sink_guard.go.
+		// Only a topic that goes to a database can have a Guard, which protects its rows from
+		// tombstones whose keys are written in a former notation; see sink_guard.go.
 		sink.Tombstones, sink.Within = true, within
 		sink.Guard = p.guard(in)
 		reason = "the topic %s is rewritten from the rows of %s, with a tombstone for each key without a result"
@@ -231,8 +234,9 @@ func (p *planner) hasAllRows(sink *blueprint.SinkBlueprint, stream string) bool 
 	return false
 }
 
-// onlyMoved reports whether a sink has written all rows of a stream to its former topic. It then
-// gets only later changes, so that a job from a savepoint writes the same records as the original.
+// onlyMoved reports whether a sink has written all rows of a stream to its former topic. The new
+// topic then gets only later changes, and no scan. A copy of a job that starts from a savepoint with
+// other output topics thus writes the same records as the original job does after that savepoint.
 func (p *planner) onlyMoved(in sinkInput) bool {
 	return slices.ContainsFunc(p.before.Sinks, func(was blueprint.SinkBlueprint) bool {
 		return was.Name == in.Name && was.TableKey == in.TableKey && p.hasAllRows(&was, in.stream)
@@ -249,8 +253,9 @@ func (p *planner) changesKey(in sinkInput) bool {
 // misreadsFormerKeys reports whether a sink computes its key from that of a table whose key has
 // changed. The tombstone of a former key could then delete a new row.
 //
-// Suppose that the sink writes KEY(1), and the table's key changes from [shop] to [shop, 'eu']. The
-// former key [7] has no row now, but its tombstone would get the same key 7 as the new row.
+// Suppose that the sink writes KEY(1), the first part of the table's key, and that key changes from
+// [shop] to [shop, 'eu']. The former key [7] has no row now, but its tombstone would get the same key
+// 7 as the new row.
 func (p *planner) misreadsFormerKeys(in sinkInput) bool {
 	was := p.before.Operator(p.list.To(in.table).From)
 	// Only a recomputed table with a stored version lists former keys, and those fit if the key is

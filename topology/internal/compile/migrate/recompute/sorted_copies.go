@@ -16,13 +16,13 @@ import (
 // waits for the watermark. dag/sorted_copy.go has an example.
 //
 // Both have state, so after an edit the restore needs a transition for each: a decision on which
-// stored state the step continues with, and how that is converted. The rules decide only for the
-// original. This file derives the transition of the copy from that. A new copy, as for an added
+// stored state the step continues with, and how that is converted. Package rules decides only for
+// the original. This file derives the transition of the copy from that. A new copy, as for an added
 // join with at: as_of, starts from the state of the original.
 //
-// A step and its sorted copy have one description, so all rules judge them together. But their
-// states differ: the copy has not yet applied the changes that wait in it. Each reader must
-// therefore go on with the state of the one that it has read so far.
+// A step and its sorted copy share one entry in the blueprint, so an edit is compatible with both
+// or with neither. But their states differ: the copy has not yet applied the changes that wait in
+// it. Each reader must therefore go on with the state of the one that it has read so far.
 //
 // ../../doc.go defines "transition".
 
@@ -37,9 +37,11 @@ func withSortedCopies(before, now *blueprint.Blueprint, list decision.List) (all
 			t.Do(action.FollowSortedCopy{How: how})
 		}
 
-		// With BecomesCopy, only the sorted run remains, so the step reads the state of the copy. A
-		// recomputed table (MarkKeys) is the exception: it keeps only the keys that its sinks have,
-		// which are those of the original.
+		// With BecomesCopy, only the sorted run remains, so the step reads the state of the copy.
+		// That matters if the step keeps its state, or is a lookup that processes its stored
+		// records again (Reenter). A recomputed table (MarkKeys) is the exception. It keeps only
+		// the keys that it has written to its sinks, to delete the stale ones, and the sinks have
+		// read the original.
 		keepsRecords := t.Continues() || action.Has[*action.Reenter](t.Actions)
 		if how == diff.BecomesCopy && keepsRecords && t.Marking() != stage.MarkKeys {
 			t.From += stepname.Sorted
@@ -55,8 +57,9 @@ func withSortedCopies(before, now *blueprint.Blueprint, list decision.List) (all
 
 // ofSortedCopy returns the transition of the sorted copy of t. The copy gets only the actions that
 // the switch lists, which convert or recompute its entries as they do those of the original. A new
-// copy reads the entries of the original, so it needs files of its own (CopyEntries). Only the
-// original reports losses and carries the key form.
+// copy starts from the entries of the original. The original continues with the stored files, so
+// the entries must be written again for the copy (CopyEntries). Losses and the key form are
+// recorded only in the transition of the original.
 func ofSortedCopy(t *decision.Transition, names *scriptnames.Names) decision.Transition {
 	c := decision.Transition{From: t.From, To: t.To + stepname.Sorted, Empty: t.Empty, Migration: t.Migration}
 	for _, a := range t.Actions {

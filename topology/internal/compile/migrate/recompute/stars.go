@@ -35,7 +35,8 @@ import (
 
 // withWholeStars extends a backfill to all joins of the stars that need it. list has the
 // transitions before any backfill, and planned has them with the backfill that was chosen so far.
-// If the larger backfill is impossible, or causes more losses and warnings, the result is planned.
+// If the larger backfill is impossible, or causes more losses and warnings, it returns the argument
+// planned unchanged.
 func withWholeStars(before, now *blueprint.Blueprint, list, planned decision.List) decision.List {
 	joins := joinsToCompute(before, now, planned)
 	if joins == nil {
@@ -58,8 +59,9 @@ func joinsToCompute(before, now *blueprint.Blueprint, planned decision.List) (jo
 			continue
 		}
 
-		// Only the last join has readers outside the star, so computing the earlier joins too
-		// changes no output.
+		// startsAgain is true if the new plan may start this star (it is not Off), and the backfill
+		// computes its last join, which is offered.Operator. Only that join has readers outside the
+		// star, so computing the earlier joins too changes no output.
 		offered := inspect.OfferedShortcuts(now).StarOf(t.To)
 		startsAgain := offered != nil && !offered.Off && planned.To(offered.Operator).ComputedAs() != action.NotRecomputable
 		// A chain cannot take the in-flight records of a star. A backfill does not need them,
@@ -72,7 +74,8 @@ func joinsToCompute(before, now *blueprint.Blueprint, planned decision.List) (jo
 }
 
 // hasInFlight reports whether the checkpoint has in-flight records for a step of the stored star.
-// If it has none, no fact waits in home for the answer of a join either.
+// If it has none, no fact waits in home for the answer of a join either. A destination is a text of
+// several words, which include the name of its step.
 func hasInFlight(before *blueprint.Blueprint, stored *star.Layout) bool {
 	return slices.ContainsFunc(before.InFlightTo, func(destination string) bool {
 		return slices.ContainsFunc(strings.Fields(destination), func(word string) bool { return stored.Index(word) >= 0 })
@@ -116,6 +119,7 @@ func takesInFlight(before, now *blueprint.Blueprint, stored, offered *star.Layou
 		}
 	}
 
+	// The new plan must also still have every source that has fed the star.
 	isRemoved := func(source string) bool { return now.Source(source) == nil }
 	return !slices.ContainsFunc(inspect.SourcesOf(before, stored.Last()), isRemoved)
 }

@@ -23,18 +23,22 @@ const tableAndReadersStartTogether decision.Rule = "TableAndReadersStartTogether
 // A new table needs its input from the beginning.
 const newTableGetsAllRows decision.Rule = "NewTableGetsAllRows"
 
-// keepTablesWhole gives up each table or reader that would lack rows.
+// keepTablesWhole gives up each table or reader that would lack rows. To give up a step is to discard
+// its state and report that as a loss, which needs the user's consent.
 func keepTablesWhole(before, now *blueprint.Blueprint, list decision.List) {
 	spreadEmptiness(diff.NamesOf(before, now), list, now.Operators)
 	refuseIncompleteTables(before, now, list)
 	explainMissingRows(before, now, list)
 }
 
-// spreadEmptiness gives up the state on one side of a table if the other side starts empty. A
-// reader that starts empty would take back rows that it never had, and one that continues while the
+// spreadEmptiness gives up the readers of a table that starts empty, and the table of a reader that
+// starts empty.
+//
+// A reader that starts empty would take back rows that it never had, and one that continues while the
 // table starts empty would keep rows that nobody takes back. Each loss can cause further ones, so
-// it repeats until nothing changes. It exempts a reader that a backfill computes, and the table of
-// a top-1 (OutliveTop), in which the next record of a key replaces the row.
+// the function repeats until nothing changes. It exempts a reader that a backfill computes, whose
+// ComputedAs is then not NotRecomputable. It also exempts the table of a top-1 (OutliveTop), in which
+// the next record of a key replaces the row.
 func spreadEmptiness(names *scriptnames.Names, list decision.List, readers []blueprint.OperatorBlueprint) {
 	for changed := true; changed; {
 		changed = false
@@ -96,7 +100,8 @@ func explainMissingRows(before, now *blueprint.Blueprint, list decision.List) {
 			}
 		}
 		for _, other := range list {
-			// Such an operator would count the records twice, or drop them as duplicates or as late.
+			// Reading the sources again would not be enough to fill the table. An operator that keeps
+			// its state would count their records twice, or drop them as duplicates or as late.
 			if other.Continues() && blueprint.Reaches(now, other.To, table.From) {
 				t.Resuming = append(t.Resuming, other.To)
 			}

@@ -11,9 +11,9 @@ import (
 )
 
 // This file runs the rules, in four rounds: the verdict on the state and the key, the rules of
-// OnStep, those of OnInputs, and the pairs of joins. It finds the rules by reflection, so that a
-// new rule is one new file, and the name of its method is the name in reports and in
-// ../testdata/rules.
+// OnStep, those of OnInputs, and the rule of join_has_the_pairs_it_needs.go. It finds the rules by
+// reflection, so that a new rule is one new file, and the name of its method is the name in reports
+// and in ../testdata/rules.
 //
 // ../../doc.go defines "transition".
 
@@ -33,7 +33,8 @@ type OnInputs struct {
 
 // checkFunc is the type of each rule. It returns why a step cannot continue with its state, or "".
 // It may also add an action, a note or a warning to t. A rule runs only for a step that still
-// continues, so p.Was is never nil. The tests fail for an exported method of another type.
+// continues, so p.Was, the stored step, is never nil. The tests fail for an exported method of
+// another type.
 type checkFunc = func(p diff.Pair, t *decision.Transition) string
 
 // precedence decides which reason the user sees if an edit breaks several rules of one type. A rule
@@ -94,8 +95,9 @@ func (r namedCheck) rank() int {
 	return len(precedence)
 }
 
-// enforce gives up the state of each step at the first rule that returns a reason. A rule that only
-// adds a change, such as a warning, is recorded as broken, and the state continues.
+// enforce gives up the state of each step at the first rule that returns a reason. If a rule only
+// adds an entry to t.Changes, such as a warning, the step keeps its state, but the rule is still
+// listed in t.History.Broken.
 func enforce(c *decision.Comparison, rules []namedCheck) {
 	for i, p := range c.Pairs {
 		t := &c.List[i]

@@ -11,8 +11,9 @@ import (
 
 // When a key expires, its operator tells its table to forget the row, and to leave it in the sink.
 // After an edit removes the TTL, the table no longer knows that message. If one is still waiting or
-// in flight, it would delete a valid row from the sink. The rule makes the restore look for waiting
-// records, and refuses a top-N outright if the checkpoint has any in flight.
+// in flight, it would delete a valid row from the sink. So the rule makes the restore fail if any
+// record waits in the table. For a top with several rows per key (RanksSeveral), it also refuses
+// the edit if the checkpoint has any in-flight records.
 //
 // ../../doc.go defines "top".
 
@@ -20,15 +21,16 @@ import (
 // table would mistake a restored message to forget a row for a tombstone. Final is true for a
 // stored table that got such messages.
 func (OnInputs) FinalRowsArriveBeforeExpiryEnds(p diff.Pair, t *decision.Transition) string {
-	// EndsFinalRows is false if the table had a sorted copy or a reader with state.
+	// EndsFinalRows is true if the step is such a table, and can continue as an ordinary one. A
+	// table with a sorted copy or a reader with state cannot, so it needs no check here.
 	if !p.EndsFinalRows() || !inspect.StageStateOf(p.Was).Final {
 		return ""
 	}
 	if p.Before.InFlight && inspect.RanksSeveral(p.Before, p.Was.Name) {
 		return "final rows may be in flight to it; " + decision.NeedsStop
 	}
-	// The restore fails if any record waits in the table. If the table has shared the state of
-	// another step, SameAs names the step with that queue.
+	// Records with an Obstacle are not inherited: the restore fails if any waits in the table. If
+	// the table has shared the state of another step, SameAs names the step with that queue.
 	refusal := &action.WaitingRecords{Step: cmp.Or(p.Was.SameAs, p.Was.Name), Obstacle: action.LacksTTL}
 	t.DoAlso(action.InheritWaiting{Records: refusal})
 	return ""

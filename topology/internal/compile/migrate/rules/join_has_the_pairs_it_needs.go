@@ -31,8 +31,8 @@ func judgePairings(c *decision.Comparison) {
 			continue
 		}
 
-		// Skips describes what the stored join has left out. needed has the skips that the new plan
-		// neither takes nor offers, such as that for seats > 100.
+		// p.Was.Skips describes the rows and pairs that the stored join has left out. needed lists
+		// those that the new plan would not leave out too, such as the pairs that fail seats > 100.
 		needed := diff.NeededSkips(p.Now, p.Was, p.Is)
 		if join := joinToRevise(p, needed != nil); join != nil {
 			revise(&c.List[i], join)
@@ -46,15 +46,17 @@ func judgePairings(c *decision.Comparison) {
 // joinToRevise returns the new state of a join that is to revise its pairs, or nil. lacksPairs is
 // true if the new pipeline may need pairs that the stored join has skipped.
 func joinToRevise(p diff.Pair, lacksPairs bool) action.Reviser {
-	// Only a join that has applied a later condition itself (Pairs) lacks pairs that a revision can
-	// add.
+	// A revision can only add pairs of stored rows. Those are missing only if the join has itself
+	// applied the condition of a filter downstream, which Pairs then holds.
 	if !slices.ContainsFunc(p.Was.Skips, func(rows skip.Rows) bool { return rows.Pairs != "" }) {
 		return nil
 	}
 
 	_, could := reviserOf(p, p.Before, p.Was)
 	switch join, can := reviserOf(p, p.Now, p.Is); {
-	// The stored join cannot revise, the new one has a sorted copy, or there is no need.
+	// There is no revision in three cases. The stored join does not allow one (!could). Or pairs
+	// are missing, but the new join has a sorted copy. Or no pair is missing now, and a later edit
+	// could still revise the new join (can).
 	case !could, p.Is.Copied && lacksPairs, can && !lacksPairs:
 		return nil
 	// The new join sorts by time, as it does for a window downstream. Such a window takes the added
@@ -68,8 +70,9 @@ func joinToRevise(p diff.Pair, lacksPairs bool) action.Reviser {
 	}
 }
 
-// reviserOf returns the state of the join o, and reports whether an edit of b can revise the pairs
-// of o. It cannot if o sorts by time, because older results may then wait downstream of it.
+// reviserOf returns the state of the join o, which is a step of the plan b. It reports whether the
+// pairs that o stores could be revised after an edit. They cannot if o sorts by time, because older
+// results may then wait downstream of it.
 func reviserOf(p diff.Pair, b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) (action.Reviser, bool) {
 	state, _ := blueprint.StateOf(blueprint.VerbsOf(p.Now), o) // it continues, so it is valid
 	join, ok := state.(action.Reviser)

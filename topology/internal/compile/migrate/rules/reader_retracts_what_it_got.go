@@ -30,9 +30,10 @@ func (r OnInputs) ReaderRetractsWhatItGot(p diff.Pair, t *decision.Transition) s
 	}
 	g := blueprint.GraphOf(p.Now)
 	for n, name := range p.Is.Mirrors {
-		// Mirrors lists only the inputs that are tables, so n is not always the side. The only
-		// table of a lookup is on the right.
-		side := min(len(p.Is.From)-len(p.Is.Mirrors)+n, verb.Right) // the tables are the last inputs
+		// Mirrors lists only the inputs that are tables, so n is not always the side. The tables
+		// are normally the last inputs: the only table of a lookup has n = 0, and is on the right.
+		// The exception is a join of a table with a stream on the right.
+		side := min(len(p.Is.From)-len(p.Is.Mirrors)+n, verb.Right)
 		if hasStreamOnTheRight(g, t.To) {
 			side = verb.Left
 		}
@@ -50,7 +51,9 @@ func (r OnInputs) ReaderRetractsWhatItGot(p diff.Pair, t *decision.Transition) s
 
 // seesNewTypes reports whether the state of a table's reader may depend on a column that gets
 // another type. in is the conversion of the reader's rows on one side. Normally any such column
-// counts. Downstream of a top with the last row of each key, only the columns that are read do.
+// counts. Downstream of a top that keeps the last row of each key, only the columns that the reader
+// reads count. Earlier releases ran such a top as an aggregate, and the edits that they accepted
+// must remain possible.
 func seesNewTypes(p diff.Pair, side int, in *keyed.Reshaping) bool {
 	if p.ReadsLastRows() {
 		return slices.ContainsFunc(in.Retyped, inspect.ReadFromStored(p.Now, p.Is, side).Has)

@@ -10,10 +10,12 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/setup"
 )
 
-// An operator keeps the rules by which its stored keys were written, and so do the expressions
-// upstream that feed its key; see dag/key_rules.go. Suppose that one map feeds an old operator with
-// form 0 and a newer one with form 1. That works while its expression gives the same bytes under
-// both rules. A respelling can end that, and the newer operator could then miss its stored keys.
+// The rules that turn a key into bytes have two versions, the key forms 0 and 1. An operator keeps
+// the form in which its stored keys were written, and so do the expressions upstream that feed its
+// key; see dag/key_rules.go. Suppose that one map feeds an old operator with form 0 and a newer one
+// with form 1. That works while its expression gives the same bytes under both rules. If an edit
+// writes the expression in another way, it may have to run under form 0, and the newer operator
+// could then miss its stored keys.
 //
 // ../../doc.go defines "key form".
 
@@ -29,7 +31,8 @@ func (r OnInputs) SharedKeysHaveOneForm(p diff.Pair, t *decision.Transition) str
 	if !r.respelledKeys || g == nil || t.KeyForm() != blueprint.CanonicalKeyForm {
 		return ""
 	}
-	// Without KeySources, the keys of the step are the same in both forms.
+	// KeySources lists the expressions behind the step's key whose results depend on the form. If
+	// there are none, its keys are the same in both forms.
 	if o := g.Operator(t.To); o == nil || len(g.KeySources(o)) == 0 {
 		return ""
 	}

@@ -17,14 +17,16 @@ import (
 // ../../doc.go defines "shortcut".
 
 // SkippedRowsStayUnneeded refuses the state of a join that has skipped rows which it may now need.
-// Only input rows count (OfInput). Skipped results can be made again; see
-// join_has_the_pairs_it_needs.go.
+// It considers only skipped input rows (skip.Rows.OfInput). A join that has skipped only results can
+// make them again from its stored rows; see join_has_the_pairs_it_needs.go.
 func (OnStep) SkippedRowsStayUnneeded(p diff.Pair, _ *decision.Transition) string {
 	needed := diff.NeededSkips(p.Now, p.Was, p.Is)
 	switch i := slices.IndexFunc(needed, (*skip.Rows).OfInput); {
 	case i < 0:
 		return ""
-	case len(p.Was.Mirrors) == len(dag.SideNames): // both sides are tables, so the shortcut is filter_fact
+	// Both sides are tables, so the rows were skipped by another shortcut, filter_fact. That tests a
+	// condition on the first table before the joins, and has its own message.
+	case len(p.Was.Mirrors) == len(dag.SideNames):
 		return "it has skipped the rows that fail a condition, and may now need them"
 	default:
 		return fmt.Sprintf("with optimizer.prune_state, "+lacksSkipped, needed[i])

@@ -31,7 +31,8 @@ const (
 	storedFieldsContinue decision.Rule = "StoredFieldsContinue"
 	// The key is computed as before, or is declared to give the same keys.
 	keyStaysTheSame decision.Rule = "KeyStaysTheSame"
-	// An unchanged key expression gets the same values, which another format can prevent.
+	// An unchanged key expression still gets the same values. A change of the input's format can
+	// break this rule.
 	keyReadsTheSameValues decision.Rule = "KeyReadsTheSameValues"
 )
 
@@ -54,6 +55,8 @@ func firstVerdict(p diff.Pair, declaredSameKeys bool) decision.Transition {
 		t.Report(verb.New, "it had no state and starts with empty state")
 	case !is.HasState():
 		t.Empty = true
+		// If the stored state cannot be decoded, as when this binary lacks its verb, give that as
+		// the reason.
 		if _, err := blueprint.StateOf(blueprint.VerbsOf(p.Now), was); err != nil {
 			t.Lose(statefulStepStaysStateful, verb.Dropped, "%v", err)
 			break
@@ -65,9 +68,9 @@ func firstVerdict(p diff.Pair, declaredSameKeys bool) decision.Transition {
 	return t
 }
 
-// compareState compares two steps that both have state. A refusal of the verb comes before a
-// changed key. With declaredSameKeys, the user vouches that the keys are the same, so their
-// differences are ignored.
+// compareState compares two steps that both have state. If the verb refuses the stored state and
+// the key has changed too, only the refusal is reported. With declaredSameKeys, the user vouches
+// that the keys are the same, so their differences are ignored.
 func compareState(p diff.Pair, t *decision.Transition, declaredSameKeys bool) {
 	keys := diff.CompareKeys(p.Before, p.Now, p.Was, p.Is)
 	switch c := verbstate.Compare(p); {
@@ -114,8 +117,9 @@ func describeContinued(t *decision.Transition, c *verbstate.Result, keys diff.Ke
 	}
 }
 
-// describeField adds the change of one field of the state, such as one accumulator. With f.Nulls,
-// the pipeline would read null for the field from stored state, which also breaks the rule.
+// describeField adds the change of one field of the state, such as one accumulator. The rule
+// storedFieldsContinue is broken if the field is lost, and also if the pipeline would read null for
+// it from the stored state (f.Nulls).
 func describeField(t *decision.Transition, f verb.FieldChange) {
 	loses := f.Fate == verb.Dropped || f.Fate == verb.Incompatible
 	t.Changes = append(t.Changes, decision.Change{

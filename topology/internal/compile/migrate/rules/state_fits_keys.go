@@ -12,11 +12,12 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/steps"
 )
 
-// This file words the refusal for a changed key, and decides nothing. The simple case is "its state
-// is keyed by shop, but the key is now city". If the key has the same text and a map upstream has
-// changed, that sentence would name shop twice. The message then shows the changed formula.
+// This file builds the message that refuses a changed key, and decides nothing. The simple case is
+// "its state is keyed by shop, but the key is now city". If the key has the same text and a map
+// upstream has changed, that sentence would name shop twice. The message then shows the changed
+// formula.
 
-// changedKey words the difference between the stored key and the new one. If both have the same
+// changedKey describes the difference between the stored key and the new one. If both have the same
 // text, it names the changed columns where it can. Failing that, and for a key that is a bare name,
 // KeyPhrase adds the meaning, as in "shop (lower(store))". For a stage of a top, it describes the
 // changed key of the top itself, which is the one that the user wrote.
@@ -27,8 +28,8 @@ func changedKey(p diff.Pair) string {
 	}
 
 	stored, current := keyWithFormulas(p.Before, p.Was), keyWithFormulas(p.Now, p.Is)
-	// The key has the same text in both plans, and the job is a script, whose names the message
-	// uses.
+	// The key has the same text in both plans. For a SQL job, keyInScript returns the key's columns
+	// under their names in the script, which the message then uses.
 	if key := keyInScript(p); stored == current && key != "" {
 		if columns := changedKeyColumns(p); columns != "" {
 			return fmt.Sprintf("its state is keyed by %s, but %s", key, columns)

@@ -20,7 +20,8 @@ import (
 
 // StoredRowsKeepTheirPrimaryKey makes the restore check the keys of each table whose source has
 // gained, lost or changed its primary_key. Only the stored rows tell whether their Kafka keys had
-// those columns. Only a Debezium source has that key, so the rule does not concern upsert-kafka.
+// those columns. Only a Debezium source has the option primary_key, so the rule does not concern
+// upsert-kafka.
 //
 // With compiler.keep_kafka_keys, a table that gains primary_key keeps its Kafka keys, because the
 // operators downstream and the output topics have those keys too.
@@ -40,8 +41,8 @@ func (OnStep) StoredRowsKeepTheirPrimaryKey(p diff.Pair, t *decision.Transition)
 		t.Note("its rows keep their Kafka keys")
 		return ""
 	}
-	// The user has named the step in --drop-state (Unconverted). That start must succeed, so the
-	// state is given up instead of checked.
+	// The user has named the step in --drop-state (Unconverted). That flag is the way past a failed
+	// check of the keys, so the check must not run again. The state is given up instead.
 	if slices.Contains(p.Before.Unconverted, t.From) {
 		return "its primary_key has changed, so the stored rows may have other keys"
 	}

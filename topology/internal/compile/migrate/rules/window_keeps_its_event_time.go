@@ -13,9 +13,9 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
 )
 
-// The verb retime gives records another event time, and holds the watermark back by a wait. If an
-// edit raises that wait from one minute to one hour, the watermark downstream falls by 59 minutes.
-// Windows that were already written would get records again.
+// The verb retime gives records another event time, and delays the watermark by a configured
+// duration, its wait. If an edit raises that wait from one minute to one hour, the watermark
+// downstream falls by 59 minutes. Windows that were already written would get records again.
 
 // WindowKeepsItsEventTime concerns a step that treats the time before its watermark as complete
 // (ClosesTime), such as a window. It refuses the state if a retime upstream is added, removed or
@@ -39,8 +39,9 @@ func (OnInputs) WindowKeepsItsEventTime(p diff.Pair, t *decision.Transition) str
 	return ""
 }
 
-// eventTimeOf returns a text by which to compare the retimes before an operator. The field Retimes
-// of each has its time expression and its wait.
+// eventTimeOf describes all retime operators upstream of an operator, in a text that can be
+// compared between two plans. OperatorBlueprint.Retimes has the time expression and the wait of
+// each.
 func eventTimeOf(b *blueprint.Blueprint, operator string) string {
 	var changes []string
 	blueprint.Skipping(b, []string{operator}, func(o *blueprint.OperatorBlueprint) bool {

@@ -20,12 +20,13 @@ import (
 type Feature struct {
 	// Continues reports whether the restored state has the feature.
 	Continues func(decision.List) bool
-	// Choose gives the feature to the operators that have stored it, and mayStart allows it for the
-	// empty ones too. KafkaKeys ignores mayStart, because an empty table can use its primary key.
+	// Choose gives the feature to the operators whose restored state has it. If mayStart is true,
+	// operators that start empty may get it too. KafkaKeys ignores mayStart, because an empty table
+	// can use its primary key.
 	Choose func(p *physical.Plan, transitions decision.List, mayStart bool)
-	// Uses names the results of Choose.
+	// Uses returns the names of the places in a plan to which Choose has given the feature.
 	Uses func(*physical.Plan) []string
-	// Set applies the Uses of another plan.
+	// Set gives the feature to the places in p that Uses has returned for the coordinator's plan.
 	Set func(p *physical.Plan, uses []string)
 }
 

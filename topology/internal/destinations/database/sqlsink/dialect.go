@@ -12,21 +12,26 @@ import (
 
 // dialect has the words and the statements in which databases differ. It does no I/O.
 type dialect struct {
-	// label names the database in messages. section is the key of the sink, such as postgres.
+	// label names the database in messages. section is the name of the sink's section in the
+	// pipeline file, such as postgres.
 	label, section string
 	// These define the sink's own tables. The columns have the same names in each dialect.
 	offsetsColumns, rejectsColumns, clustersColumns string
-	// hasRelation is true if the offsets identify their table also by the column relation.
+	// hasRelation is true if weir_offsets has the column "relation", a PostgreSQL regclass. It tells
+	// the sink's table from a dropped one of the same name.
 	hasRelation bool
 	// repeatsKeys is true if one upsert may change a row several times.
 	repeatsKeys bool
-	// roundsToFloats is true if a floating-point column also rounds an exact number. Released jobs
-	// write such numbers to PostgreSQL, and must not block after an upgrade.
+	// roundsToFloats is true if a floating-point column also rounds an exact number, instead of
+	// refusing it. Earlier releases accepted such numbers for PostgreSQL, so a refusal would block
+	// their jobs after an upgrade.
 	roundsToFloats bool
 
-	// topicName is an expression for the column topic up to any @.
+	// topicName is an SQL expression for the Kafka name of a topic in weir_offsets. It is the column
+	// "topic" without a suffix that begins with @, such as parkedSuffix.
 	topicName string
-	// keepExisting ends an INSERT into the offsets or the clusters that may find its row there.
+	// keepExisting is the clause that makes an INSERT into weir_offsets or weir_clusters leave an
+	// existing row as it is.
 	keepExisting string
 	// addColumn precedes the definition of each new column in an ALTER TABLE.
 	addColumn string
@@ -39,7 +44,8 @@ type dialect struct {
 	// deferChecks follows a SAVEPOINT, and makes deferrable constraints wait for session.checkDeferred.
 	deferChecks string
 	// constrainedQuery lists the columns of the table $1.$2 that are in a unique index, an exclusion
-	// constraint or a foreign key. It leaves out those to which a foreign key refers.
+	// constraint or a foreign key. They are candidates for being set to NULL for a moment (see
+	// clearableColumns), so the query leaves out those to which a foreign key refers.
 	constrainedQuery string
 
 	// quote and literal write a name and a text for a session with default settings.
@@ -68,7 +74,7 @@ func escapedLiteral(text string) string {
 type codec interface {
 	// appendText converts a scalar, given without quotes, and appends the result to dst.
 	appendText(t *columnType, dst, text []byte) ([]byte, error)
-	// appendBytes appends a binary value that is not encoded.
+	// appendBytes appends a binary value. raw has the bytes themselves, not their base64 text.
 	appendBytes(dst, raw []byte) ([]byte, error)
 	// checkDocument refuses valid JSON that the column would not store unchanged.
 	checkDocument(text []byte) error

@@ -10,13 +10,14 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema"
 )
 
-// A column may keep less than its field has. Outside the key, the server then rounds a floating-point
-// number or a fraction of a second, as it does in any INSERT. The sink refuses to cut anything else:
-// an exact number may be money, and two cut keys would overwrite each other.
+// A column may hold fewer digits or characters than the values of its field have. Outside the key,
+// the server then rounds a floating-point number or a fraction of a second, as it does in any INSERT.
+// The sink refuses to cut anything else: an exact number may be money, and two cut keys would
+// overwrite each other.
 
 // These are numbers of decimal digits.
 const (
-	// floatDigits and doubleDigits always survive in 32 and in 64 bits.
+	// A float of 32 bits always keeps floatDigits, and one of 64 bits doubleDigits.
 	floatDigits, doubleDigits = 6, 15
 	int64Digits               = 19
 	millisecondDigits         = 3
@@ -26,8 +27,9 @@ const (
 // fields. There is one warning for the columns that round, and one for those that refuse values.
 //
 // A column gets no warning if the sink never writes it: it is generated, or no field can have its
-// name. A refusing column also gets none if it has the type that the sink would create, or if no
-// known field has it and a record without the field leaves it out.
+// name. A refusing column also gets none if it has the type that the sink would create, because
+// the sink then has no wider type to suggest. Nor does it get one if no known field has it and a
+// record without the field leaves it out (!c.always), because records may never write it.
 func (t *table) fitColumns() {
 	fields := map[int]schema.Field{}
 	for _, f := range knownFields(t.target) {
@@ -50,7 +52,7 @@ func (t *table) fitColumns() {
 		case c.generated, !isKnown && !t.target.Open, !c.isNarrowerThan(scalar):
 		case c.rounds:
 			rounding = append(rounding, name)
-		case !isKnown && c.always, isKnown && c.declared != t.typeFor(f): // the sink has no wider type to suggest
+		case !isKnown && c.always, isKnown && c.declared != t.typeFor(f):
 			refusing = append(refusing, name)
 		}
 	}
@@ -84,9 +86,11 @@ func (t *columnType) scalarOf(field *schema.Type) *schema.Type {
 	return cmp.Or(field, &schema.Type{})
 }
 
-// mayRound reports whether a column outside the key rounds the values of a field. A number without
-// a type counts as exact unless its column has a floating-point type. A decimal that comes from a
-// division (Quotient) is not exact either. refusesTimes is true if the sink forbids rounding times.
+// mayRound reports whether a column outside the key may round the values of a field.
+//
+// Times may be rounded unless the sink forbids that (refusesTimes). A float may be rounded in any
+// numeric column. A floating-point column may also round a number without a declared type, and a
+// decimal that comes from a division (Quotient). All other numbers are exact, and must fit.
 func (t *columnType) mayRound(field *schema.Type, refusesTimes bool) bool {
 	switch t.class {
 	case timestampClass, timeClass:
@@ -144,5 +148,5 @@ func secondDigitsOf(field *schema.Type) int {
 	case schema.String, schema.Any:
 		return maxTimeScale
 	}
-	return millisecondDigits
+	return millisecondDigits // a number is read as milliseconds since the epoch
 }

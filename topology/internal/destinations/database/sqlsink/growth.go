@@ -13,8 +13,8 @@ import (
 // When a topic gains partitions, a key can move to a new partition while its older values are still
 // unwritten in the old one. If those were written last, the table would keep an outdated row. So
 // the writer of a partition first waits for its predecessors, the partitions from which its keys
-// may have come. A change that a predecessor has parked, or set aside for a retry, is dropped once
-// the key has a newer record here.
+// may have come. A change that a predecessor has parked (set aside for a retry) is dropped once
+// the key has a newer record in the new partition.
 
 // predecessors returns the ends of the partitions that may hold older values of the keys in the
 // partition of p. ends has the end offset of each partition of the topic. While the topic had n
@@ -54,7 +54,7 @@ func (o offsets) await(ctx context.Context, ends []record.Position, offsetOf fun
 }
 
 // inherit reads the changes that the predecessors have parked into w.inherited, once after each
-// Resume. The predecessors must have reached their ends.
+// Resume: w.unread lists the predecessors until then. They must have reached their ends.
 func (w *writer) inherit(ctx context.Context, c *conn, t *table) error {
 	if len(w.unread) == 0 {
 		return nil
@@ -115,7 +115,8 @@ func (w *writer) dropInherited(ctx context.Context, c *conn, t *table, b destina
 }
 
 // checkGrowth refuses a partition count that is not a multiple of the earlier ones. Keys then move
-// between partitions in both directions, so no order of the partitions is right.
+// between partitions in both directions, so no order of the partitions is right. The query takes the
+// absolute value of a stored count, because its sign only marks a partition with parked changes.
 func (o offsets) checkGrowth(ctx context.Context, p record.Position, partitions int) error {
 	rows, err := o.query(ctx, "SELECT abs(partitions) FROM "+o.name()+o.ofTable()+
 		" AND topic = $3 AND topic_id = $4 AND $5 % partitions <> 0 LIMIT 1", o.topic, p.TopicID, partitions)

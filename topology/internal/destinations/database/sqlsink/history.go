@@ -35,7 +35,9 @@ type place struct {
 	offset    int64
 }
 
-// follows orders two records of one key. A key moves only to a higher partition.
+// follows reports whether the record at p is newer than the record of the same key at other. A key
+// changes its partition only when the topic gains partitions, and then moves to a higher one; see
+// growth.go.
 func (p place) follows(other place) bool {
 	return p.partition > other.partition || p.partition == other.partition && p.offset > other.offset
 }
@@ -59,7 +61,8 @@ func newHistory(log sqltable.Log, t *table, rejects []reject) *history {
 	return h
 }
 
-// rowOf identifies the row of a key. It fails for an invalid key, and if the sink appends.
+// rowOf identifies the row of a key. It reports false for an invalid key, and if the sink has no key
+// columns, so that each record is a new row.
 func (h *history) rowOf(key []byte) (string, bool) {
 	if len(h.table.key) == 0 {
 		return "", false

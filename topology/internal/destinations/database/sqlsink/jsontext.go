@@ -8,15 +8,19 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema"
 )
 
-// jsonText tells which strings a json or jsonb column takes as the text of a document.
+// jsonText tells what happens to a string that itself contains JSON when it is written to a json or
+// jsonb column. It is either unwrapped and stored as that JSON, or stored as a JSON string.
 type jsonText uint8
 
 const (
-	// nestedText is the text of an object or an array. In a field of unknown type, "7" stays a string.
+	// nestedText unwraps only an object or an array, so that "7" in a field of unknown type stays a
+	// string.
 	nestedText jsonText = iota
-	// anyText is all valid JSON. A field of type string has no other way to carry a number.
+	// anyText unwraps all valid JSON. It is for a field of type string, which has no other way to
+	// carry a number.
 	anyText
-	// noText is for keys, which must stay distinct.
+	// noText unwraps nothing. It is for key columns, where the keys "[1]" and [1] must not become
+	// one row.
 	noText
 )
 

@@ -26,8 +26,8 @@ const maxPrepared = 32
 
 // mySession is a session of MySQL or MariaDB.
 //
-// The server ends a session that is silent for the timeout, and so frees the offset of a paused writer.
-// An idle session is therefore replaced before it gets that old.
+// The server ends a session that is silent for the timeout, and so releases the lock that a paused
+// writer holds on its row of weir_offsets. An idle session is therefore replaced before the timeout.
 type mySession struct {
 	my *mydial.Conn
 	// zone is the time zone in which a DATETIME, which has no zone of its own, is written. The URL
@@ -45,9 +45,9 @@ type mySession struct {
 	onlyByKey bool
 }
 
-// connectMySQL opens a session that writes the batch rows. The server ends the session after a
-// silence of timeout, and waits a sixth of that for a lock. A read-only server, such as a replica,
-// is refused.
+// connectMySQL opens a session. rows is the batch from which it takes the rows to write. The server
+// ends the session after a silence of timeout, and waits a sixth of that for a lock. A read-only
+// server, such as a replica, is refused here, because it would accept a privileged user's writes.
 func connectMySQL(ctx context.Context, url mysql.URL, timeout time.Duration, rows *batch) (session, error) {
 	limits := fmt.Sprintf("wait_timeout = %d, net_read_timeout = %[1]d, net_write_timeout = %[1]d, "+
 		"innodb_lock_wait_timeout = %d, lock_wait_timeout = %[2]d", wholeSeconds(timeout), wholeSeconds(timeout/6))
@@ -57,7 +57,7 @@ func connectMySQL(ctx context.Context, url mysql.URL, timeout time.Duration, row
 	}
 
 	c := &mySession{my: my, zone: my.ClockZone, timeout: timeout, batch: rows, prepared: map[string]*sql.Stmt{}}
-	readOnly, err := c.query(ctx, "SELECT @@read_only") // a privileged user could write despite it
+	readOnly, err := c.query(ctx, "SELECT @@read_only")
 	if err == nil && readOnly[0][0] != "0" && readOnly[0][0] != "OFF" {
 		err = errors.New("the server has read_only set; put the address of the primary into the URL")
 	}
@@ -119,7 +119,8 @@ func (c *mySession) change(ctx context.Context, text string, args ...any) (found
 
 var standardName = regexp.MustCompile(`("[^"]*")+`)
 
-// withBackticks converts the names in a statement of standard SQL. Vitess has no mode ANSI_QUOTES.
+// withBackticks replaces the double quotes around names in a statement by MySQL's backticks. The SQL
+// mode ANSI_QUOTES would make that needless, but Vitess, a MySQL-compatible server, lacks it.
 func withBackticks(text string) string {
 	return standardName.ReplaceAllStringFunc(text, func(name string) string {
 		return mysql.Quote(strings.ReplaceAll(name[1:len(name)-1], `""`, `"`))
@@ -177,9 +178,9 @@ func (c *mySession) prepare(ctx context.Context, text string) (*sql.Stmt, error)
 	return s, c.ended(err)
 }
 
-// transact implements session. Unless the purpose is writing, it holds a named lock for the table's
-// database, so that such transactions run one at a time. It rolls back after every error, because
-// most errors leave the transaction open.
+// transact implements session. The start of a partition and a redrive hold a named lock for the
+// table's database, so that such transactions run one at a time. Ordinary writes take no such lock.
+// transact rolls back after every error, because most errors leave the transaction open.
 func (c *mySession) transact(ctx context.Context, t *table, p purpose, body func() error) error {
 	if p != writing {
 		// The name of a lock has at most 64 characters, and applies to the whole server.

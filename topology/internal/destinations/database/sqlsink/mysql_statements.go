@@ -18,7 +18,8 @@ const (
 	myInsertRows, myDeleteRows = 512, 64
 	// myMaxParameters limits the memory of a prepared statement in the server. The protocol allows 65,535.
 	myMaxParameters = 8192
-	// myPacketBytes and myParameterBytes are upper bounds for a request and a parameter without their texts.
+	// myPacketBytes and myParameterBytes are upper bounds for the protocol's overhead in a request and
+	// in each parameter.
 	myPacketBytes, myParameterBytes = 64, 12
 )
 
@@ -35,7 +36,7 @@ func (s myStatement) text(rows int) string {
 }
 
 // myInsert returns the statement that inserts the given columns. It is an upsert if the sink has a
-// key.
+// key. keyGuard makes that fail if the conflict is with the row of another key.
 func myInsert(t *table, columns []int) myStatement {
 	s := myStatement{
 		before: fmt.Sprintf("INSERT INTO %s (%s) VALUES ", t.name, t.names(columns)),
@@ -57,8 +58,9 @@ func myInsert(t *table, columns []int) myStatement {
 	return s
 }
 
-// myDelete adds the WHERE clause to removal, which is a DELETE or an UPDATE. It compares a text
-// twice: by its collation to use the index, and by its bytes to spare other keys.
+// myDelete adds the WHERE clause for the keys to removal, which is a DELETE, or an UPDATE that sets
+// columns to NULL. It compares a text twice. The comparison by its collation can use the index. The
+// one by its bytes protects other keys that the collation takes for equal, such as 'a' and 'A'.
 func myDelete(t *table, removal string) myStatement {
 	s := myStatement{before: removal + " WHERE ", separator: " OR ", maxRows: myDeleteRows}
 	var same []string
@@ -83,6 +85,8 @@ func myDelete(t *table, removal string) myStatement {
 // writeRows implements batchWriter. It waits for the result of each statement, because a deadlock
 // ends the transaction, and a statement that was sent after it would commit alone.
 func (c *mySession) writeRows(ctx context.Context, t *table) error {
+	// With replaces, the batch has upserts whose rows must be deleted first. With returns, it has
+	// only tombstones of rows that a later batch of this transaction inserts again.
 	if c.batch.replaces || c.batch.returns {
 		if err := c.deleteReplaced(ctx, t); err != nil || c.batch.returns {
 			return ofMyRows(t, err)
@@ -189,9 +193,10 @@ func (c *mySession) fittingRows(s myStatement, changes []change) (rows int) {
 	return rows
 }
 
-// parameter returns a cell with the type of its column. As a text, 1 would be 49 in a BIT column.
-// It refuses a null that the server would replace: with the current time in a timestamp that is NOT
-// NULL, or with a new ID in an AUTO_INCREMENT column of a sink with a key.
+// parameter returns a cell with the type of its column. If the number 1 were sent as text, a BIT
+// column would store its character code, 49. parameter refuses a null that the server would replace:
+// with the current time in a timestamp that is NOT NULL, or with a new ID in an AUTO_INCREMENT
+// column of a sink with a key.
 func (c *mySession) parameter(t *table, of *column, value cell) (any, error) {
 	my, text := myCodecOf(of), c.batch.textOf(value)
 	replacesNull := of.notNull && my.name == "timestamp" || my.autoIncrement && len(t.key) > 0

@@ -14,7 +14,7 @@ import (
 )
 
 // This file maps the column types of MySQL to the sink's classes, and the types of fields to new
-// columns.
+// columns. A class is a group of column types whose values are converted in the same way.
 
 var myClasses = map[string]class{
 	"tinyint": intClass, "smallint": intClass, "mediumint": intClass, "int": intClass, "bigint": intClass,
@@ -47,8 +47,8 @@ type myCodec struct {
 
 func myCodecOf(c *column) *myCodec { return c.codec.(*myCodec) }
 
-// myTextBytes is the length of the type text. A column at least this long does not count as narrow,
-// and gets no columnType.size.
+// myTextBytes is the length of the type text. The sink treats a column at least this long as
+// unlimited, and leaves its columnType.size at 0.
 const myTextBytes = 65535
 
 var (
@@ -93,8 +93,10 @@ func adaptToFields(t *table) {
 		}
 		c := &t.columns[i]
 		myCodecOf(c).field = f.Type.Kind
+		// A binary column normally decodes its value from base64. A string field is written as it is
+		// instead, because varbinary is a usual type for text keys that must compare exactly.
 		if c.class == bytesClass && f.Type.Kind == schema.String {
-			c.class = otherClass // not base64, because varbinary is a usual type for exact keys
+			c.class = otherClass
 		}
 	}
 
@@ -132,7 +134,8 @@ func (m *myCodec) floatBits() int {
 	return 64
 }
 
-// myTypes has datetime also for instants, because timestamp ends in 2038.
+// myTypes has the type of a new column for each kind of field. An instant gets a datetime too, because
+// MySQL's type timestamp ends in 2038.
 var myTypes = map[schema.Kind]string{
 	schema.Bool: "boolean", schema.Int: "bigint", schema.Float: "double", schema.String: "longtext",
 	schema.Bytes: "longblob", schema.UUID: "char(36)", schema.Timestamp: "datetime(6)",

@@ -13,12 +13,13 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema"
 )
 
-// Even in strict mode, MySQL stores 1.5 as 2 in an int, 26 as 2026 in a year, and the second label of
-// an enum for 2. This file refuses such values. It leaves ranges and character sets to the server.
+// Even in strict mode, MySQL silently changes some values. It stores 1.5 as 2 in an int column, 26
+// as 2026 in a year column, and 2 as the second label in an enum column. This file refuses such
+// values. It leaves ranges and character sets to the server.
 
 const myTimeLayout = "2006-01-02 15:04:05.999999999"
 
-// These errors quote no value.
+// These errors do not include the refused value, so every client of the job's status may see them.
 var (
 	errNotInteger   = errors.New("the value is not an integer of 64 bits; use a decimal column")
 	errNotNumber    = errors.New("the value is not a finite number in the range of the column; " + widenColumn)
@@ -101,13 +102,14 @@ func (m *myCodec) checkNumber(t *columnType, text []byte) error {
 	return t.checkDigits(text)
 }
 
-// appendTime appends a value for a date, a timestamp or a datetime. The cell of a timestamp is in
-// UTC, and that of a datetime is the time of a clock in m.zone.
+// appendTime appends a value for a date, a timestamp or a datetime. The text for a timestamp is in
+// UTC, and that for a datetime is the wall-clock time in m.zone.
 //
-// A value is local if it is the reading of a clock and not an instant: its field has such a type,
-// or its text has no offset and its field is not a timestamp. Converting between the two can fail
-// when the clocks change. In a repeated hour, two instants have one clock time, and a datetime key
-// takes only one of them. A local time in a skipped hour is refused for a timestamp.
+// A value is local if it is a wall-clock time and not an instant: its field has a type without a
+// zone, or its text has no offset and its field is not a timestamp. Converting between the two can
+// fail when the clocks change. In a repeated hour, two instants have one clock time, so a datetime
+// key column accepts only one of them, or two keys would become one row. A local time in a skipped
+// hour is refused for a timestamp.
 func (m *myCodec) appendTime(t *columnType, dst, text []byte) ([]byte, error) {
 	at, isInstant, err := t.fittingTime(text)
 	isLocal := m.hasLocalField() || !isInstant && m.field != schema.Timestamp
@@ -177,9 +179,9 @@ func (m *myCodec) hasLabels(text string) bool {
 	return true
 }
 
-// checkDocument refuses a number that MySQL's type json would round. MariaDB keeps the text. MySQL
-// stores each number as a 64-bit integer or a double, so the loop checks every number outside the
-// strings.
+// checkDocument refuses a number that MySQL's type json would round. Any other type, including
+// MariaDB's JSON, keeps the text, and is checked as text. MySQL stores each number as a 64-bit
+// integer or a double, so the loop checks every number outside the strings.
 func (m *myCodec) checkDocument(text []byte) error {
 	if m.name != "json" {
 		return m.checkText(text)

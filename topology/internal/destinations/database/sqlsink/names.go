@@ -8,10 +8,12 @@ import (
 	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 )
 
-// matchFields gives the known fields and the parts of the key their columns. A field without a
-// column of exactly its name takes one whose name differs only in case, unless another field has
-// taken that column or has exactly its name. matchFields also sets column.known, column.always and
-// column.jsonText.
+// matchFields finds the column for each part of the key and each known field, and records it in
+// t.byName. A field without a column of exactly its name takes one whose name differs only in case,
+// unless another field has taken that column or has exactly its name.
+//
+// matchFields also notes for each column whether it was matched (known), whether a record without
+// the field writes NULL to it (always), and which strings it parses if it holds JSON (jsonText).
 func (t *table) matchFields() {
 	t.indexFoldedNames()
 
@@ -30,8 +32,10 @@ func (t *table) matchFields() {
 		}
 
 		c := &t.columns[i]
+		// t.byName starts with the name of each column. If the known field ID takes the column id, an
+		// undeclared field id must not overwrite it, so that entry goes, unless the key needs it.
 		if !hasField(t.target.Key, c.name) {
-			delete(t.byName, c.name) // an unknown field of that name must not replace the known one
+			delete(t.byName, c.name)
 		}
 		t.byName[f.Name] = i
 		taken[i] = true
@@ -54,8 +58,9 @@ func (t *table) belongsToOther(i int, f schema.Field, fields []schema.Field) boo
 	return t.columns[i].name != f.Name && hasField(fields, t.columns[i].name)
 }
 
-// indexFoldedNames fills t.byFolded. Of columns that differ only in case, just one in lower case
-// counts, as it does for an unquoted name in SQL.
+// indexFoldedNames fills t.byFolded, which finds a column by its name in lower case. If several
+// columns differ only in case, it has only the one whose name is all lower case, if there is one.
+// An unquoted name in SQL selects the same column.
 func (t *table) indexFoldedNames() {
 	counts := map[string]int{}
 	for _, c := range t.columns {

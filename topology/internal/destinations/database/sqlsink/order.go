@@ -11,10 +11,11 @@ import (
 type grouping uint8
 
 const (
-	// byKey writes only the net effect on each key. No row depends on another.
+	// byKey writes only the net effect on each key. It is for tables in which no row depends on another.
 	byKey grouping = iota
-	// inOrder writes every change, and joins consecutive upserts of different keys. The server
-	// checks unique indexes and runs BEFORE triggers row by row.
+	// inOrder writes every change, and puts consecutive upserts of different keys into one statement.
+	// That suffices for unique indexes and BEFORE triggers, which the server handles row by row even
+	// within a statement.
 	inOrder
 	// byRow gives each change a statement. In PostgreSQL, foreign keys, deferrable constraints and
 	// AFTER triggers act only at the end of a statement, where they would see later changes.
@@ -58,8 +59,9 @@ func (b *batch) consecutive(t *table, changes []change) iter.Seq[[]change] {
 	}
 }
 
-// netEffect returns a group of all tombstones, and then one of the last value of each key. An
-// earlier tombstone still deletes the row, which resets the columns that the sink does not write.
+// netEffect returns a group of all tombstones, and then one of the last value of each key whose
+// last change is no tombstone. A tombstone is kept even if a value of its key follows, because
+// deleting the row resets the columns that the sink does not write.
 func (b *batch) netEffect(t *table, changes []change) [][]change {
 	seen := make(map[string]bool, len(changes))
 	var deletes, upserts []change

@@ -22,8 +22,10 @@ const (
 	maxLookAhead = 100_000
 )
 
-// parkingPartitions returns the partitions of the sink's topic that have parked changes, in any Kafka
-// cluster. Their Topic is the stored name.
+// parkingPartitions returns the partitions of the sink's topic that have parked changes, which
+// weir_offsets marks by a negative value in the column partitions. The result includes topics of
+// the same name in other Kafka clusters. Position.Topic is the name as that table stores it, which
+// is TOPIC or TOPIC@TOPIC_ID.
 func (s *Sink) parkingPartitions(ctx context.Context, c *conn, t *table) ([]record.Position, error) {
 	o := offsets{conn: c, of: t.name}
 	rows, err := o.query(ctx, `SELECT topic, topic_id, "partition" FROM `+o.name()+o.ofTopic()+
@@ -95,8 +97,9 @@ func (p *parkedKeys) read(ctx context.Context, log sqltable.Log, t *table, offse
 	return nil
 }
 
-// lookAhead sets isOutdated for each key that has a record between two offsets. A row that is not
-// parked has no changes, so put ignores it.
+// lookAhead reads the records in [from, to), which the writer has not taken yet. It sets isOutdated
+// for each parked key that has such a record, because that record will replace the parked change.
+// For a key that is not parked, k has no changes, and put stores nothing.
 func (p *parkedKeys) lookAhead(ctx context.Context, log sqltable.Log, t *table, from, to int64) error {
 	if from >= to {
 		return nil

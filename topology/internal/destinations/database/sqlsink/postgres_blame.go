@@ -40,7 +40,8 @@ func hasState(e *pgconn.PgError, states []string) bool {
 
 // isPGRefusal reports whether the server has refused one of the rows of a transaction. A RAISE in a
 // trigger counts as a refusal with any SQLSTATE that is not transient, because the author of the
-// trigger chooses the code.
+// trigger chooses the code. So does errIdentityChanged, which has no SQLSTATE: the sink itself
+// returns it for a record that would change an identity column.
 func isPGRefusal(err error) bool {
 	e, ok := errors.AsType[*rowError](err)
 	switch {
@@ -52,13 +53,14 @@ func isPGRefusal(err error) bool {
 	return e.unparsable || e.cause.Routine == raiseRoutine || !hasState(e.cause, tableStates)
 }
 
-// blame takes the result of an ended transaction on c.batch. Where the SQLSTATE can stand for a bad
-// row or a bad table, it asks the server. It returns an error that isPGRefusal classifies
-// correctly.
+// blame examines err, the result of an attempt to write c.batch. Where the SQLSTATE can stand for a
+// bad row or a bad table, it queries the server, so the failed statements must have been rolled
+// back. It returns an error that isPGRefusal classifies correctly.
 //
 // An error whose code points to the table may still come from a bad value; see failsToParse.
 // Conversely, the refusal of a single record may be the table's fault: it lacks a partition for the
-// row, or a sequence has supplied the bad value.
+// row, or a sequence has supplied the bad value. These two are tested only for a batch of one record
+// (taken == 1), since the writer halves a larger refused batch and tries again.
 func (c *pgSession) blame(ctx context.Context, t *table, err error) error {
 	e, ok := errors.AsType[*rowError](err)
 	switch {
@@ -85,7 +87,7 @@ func failsToParse(ctx context.Context, c *pgSession, t *table, code string) bool
 
 	for _, r := range c.batch.runs {
 		columns := r.columns
-		if columns == nil {
+		if columns == nil { // the run has only tombstones, whose only values are their keys
 			columns = t.key
 		}
 

@@ -17,7 +17,8 @@ import (
 const maxDimensions = 6
 
 // shape has the length of the lists at each depth of an array. It has scalarLength at the depth of
-// the scalars, and 0 where nothing was seen yet. PostgreSQL 15 silently reshapes some uneven arrays.
+// the scalars, and 0 where nothing was seen yet. The sink checks these lengths itself, because
+// PostgreSQL 15 silently reshapes some uneven arrays instead of refusing them.
 type shape [maxDimensions + 1]int
 
 const scalarLength = -1
@@ -92,13 +93,15 @@ func (c pgCodec) appendText(t *columnType, dst, text []byte) ([]byte, error) {
 	case t.isInstant():
 		return c.appendInstant(t, dst, text)
 	case t.class == numericClass && t.rounds && t.scale != anyScale && !fitsScale(text, t.scale):
+		// The field is a float, and has more places than the column keeps. The server will round it.
 		return appendAsNumeric(dst, text), nil
 	}
 	return append(dst, text...), t.checkDigits(text)
 }
 
-// appendAsNumeric appends the digits that PostgreSQL takes from a double before it rounds them to a
-// scale. So 8.024999999999999 becomes 8.03.
+// appendAsNumeric appends a float with 15 significant digits, as PostgreSQL reduces a double before
+// it rounds it to a column's scale. The column then gets the same value as from an INSERT of the
+// double: 8.024999999999999 is sent as 8.025 and stored as 8.03, where its full text would give 8.02.
 func appendAsNumeric(dst, text []byte) []byte {
 	f, err := strconv.ParseFloat(string(text), 64)
 	if err != nil {
@@ -111,6 +114,7 @@ func (pgCodec) appendBytes(dst, raw []byte) ([]byte, error) {
 	return hex.AppendEncode(append(dst, `\x`...), raw), nil
 }
 
+// checkDocument implements codec. It accepts all JSON, and leaves any refusal to the server.
 func (pgCodec) checkDocument([]byte) error { return nil }
 
 // appendInstant writes a time in UTC, so that neither the session's zone nor its DateStyle matters.

@@ -20,7 +20,8 @@ func prepare(ctx context.Context, c *conn, target *sqltable.Spec, logger *slog.L
 			t, err = readTable(ctx, c, target)
 		}
 	}
-	// A new key column would have no primary key, so check reports it.
+	// Add the missing columns only if all key columns exist. An added key column would not be part
+	// of the primary key, so a missing one is left for t.check to report as an error.
 	if target.Create && err == nil && len(t.missing()) > 0 && len(t.key) == len(target.Key) {
 		if err = d.addColumns(ctx, t); err == nil {
 			t, err = readTable(ctx, c, target)
@@ -108,9 +109,10 @@ func (t *table) fieldNames(fields []schema.Field) string {
 	return strings.Join(names, ", ")
 }
 
-// check reports all mismatches between the known fields and the columns. Each would refuse every
-// record, and so must not reach the table of rejects. A NOT NULL column without a field passes if a
-// default, a trigger or a field that the pipeline does not know may fill it.
+// check reports all mismatches between the known fields and the columns. With any of them, every
+// record would be refused, so they are errors of the sink. Otherwise the whole topic would end up
+// in the table of rejects. A NOT NULL column without a field passes if a default, a trigger or a
+// field that the pipeline does not know may fill it.
 func (t *table) check() error {
 	var problems []string
 	for _, f := range knownFields(t.target) {

@@ -27,7 +27,8 @@ func storeRejects(ctx context.Context, c *conn, t *table, topic string, partitio
 		return nil
 	}
 	if err := c.writeRejects(ctx, t, topic, partition); err != nil {
-		// Text drops the class of the error, which must not count as the refusal of a row.
+		// redact.Text hides the driver's error from errors.As. Otherwise the caller could mistake
+		// this failure for the server's refusal of a row in the sink's own table.
 		return fmt.Errorf("write the table of rejects %s: %w", t.target.Rejects, redact.Text(err))
 	}
 	return nil

@@ -15,7 +15,7 @@ import (
 // after a failure, and creates it for a partition that has none.
 
 // Resume implements destination.Resumer. It returns the position from which the partition is to be
-// read.
+// read. first is where to begin if none is stored, and ends has the high watermark of each partition.
 func (w *writer) Resume(ctx context.Context, first record.Position, ends []int64) (record.Position, error) {
 	w.partitions, w.after, w.inherited = len(ends), nil, nil
 	w.parking = parking{keys: newParkedKeys(first.Partition), changed: time.Now()}
@@ -28,12 +28,12 @@ func (w *writer) Resume(ctx context.Context, first record.Position, ends []int64
 
 	isRecreated := first.TopicID.Replaces(w.stored.TopicID)
 	// If the topic has gained partitions, older values of this partition's keys may be in other
-	// partitions; see growth.go. The order matters only to a table with a key.
+	// partitions; see growth.go. w.unread lists those. The order matters only to a table with a key.
 	if len(w.sink.target.Key) > 0 {
 		w.unread = predecessors(first, ends)
 	}
-	// Only the first write of a partition must wait for those partitions. If the stored offset has
-	// advanced within this topic, a writer has waited already.
+	// Only the first write of a partition must wait for those partitions (w.after). If the stored
+	// offset has advanced within this topic, a writer has waited already.
 	if w.stored.taken <= first.Offset || isRecreated {
 		w.after = w.unread
 	}
@@ -68,7 +68,7 @@ func (w *writer) resume(ctx context.Context, c *conn, first record.Position, del
 		return err
 	}
 
-	// Transactions of the kind starting run one at a time. The load is repeated inside, so that the
+	// Transactions of the kind "starting" run one at a time. The load is repeated inside, so that the
 	// writers of two Kafka clusters cannot store their offsets under the same topic name.
 	return c.transact(ctx, t, starting, func() error {
 		if err := w.load(ctx, c, t, first, knowsClusters); !errors.Is(err, destination.ErrMoved) {
@@ -79,13 +79,17 @@ func (w *writer) resume(ctx context.Context, c *conn, first record.Position, del
 		if w.stored, err = stored.start(ctx, first, w.partitions); err != nil {
 			return err
 		}
+		// All records are written again, so a redrive must not repeat those that were rejected earlier.
 		return retireRejects(ctx, c, t, stored.topic, first)
 	})
 }
 
-// load finds the name under which weir_offsets has the topic, and reads the partition's cursor and
-// the offsets of its parked changes into w. It returns destination.ErrMoved if the partition has no
-// offset. knowsClusters is true if the sink can use the table weir_clusters.
+// load reads the partition's cursor and the offsets of its parked changes into w. It returns
+// destination.ErrMoved if the partition has no offset.
+//
+// It first finds the name under which weir_offsets has the topic. That can differ from the name in
+// Kafka if several Kafka clusters have a topic of that name. knowsClusters is true if the sink can
+// use the table weir_clusters.
 func (w *writer) load(ctx context.Context, c *conn, t *table, first record.Position, knowsClusters bool) error {
 	topic, err := w.offsets(c, t).knownTopic(ctx, first)
 	if err == nil && topic == "" && knowsClusters {

@@ -9,15 +9,16 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// When a sink is retired, its rows in weir_offsets can be deleted. This file counts and deletes
-// them, also if the sink's table has been dropped.
+// When a sink is retired, which means that it will never deliver again, its rows in weir_offsets can
+// be deleted. This file counts and deletes them, also if the sink's table has been dropped.
 
-// ofTopicID selects the offsets of one topic. It does not use relation, because the table may be dropped.
+// ofTopicID returns a WHERE clause for the offsets of one topic. Unlike other queries, it does not
+// test PostgreSQL's column "relation", because the cast to regclass fails for a dropped table.
 func (o offsets) ofTopicID() string {
 	return " WHERE table_name = $1 AND " + o.conn.dialect().topicName + " = $2 AND topic_id = $3"
 }
 
-// Cursors implements destination.Retirer.
+// Cursors implements destination.Retirer. It does not count the rows that note parked changes.
 func (s *Sink) Cursors(ctx context.Context, topic record.Position) (found destination.Cursors, _ error) {
 	err := s.useOffsets(ctx, func(ctx context.Context, o offsets) error {
 		rows, err := o.conn.query(ctx, "SELECT 1 FROM "+o.name()+o.ofTopicID()+withoutParked,
@@ -44,7 +45,8 @@ func (s *Sink) RemoveCursors(ctx context.Context, topic record.Position) error {
 	})
 }
 
-// useOffsets calls f if the table weir_offsets exists.
+// useOffsets calls f if the table weir_offsets exists. That table is in the schema of the sink's
+// table, whose name comes from the catalog, or from the configuration if it has been dropped.
 func (s *Sink) useOffsets(ctx context.Context, f func(context.Context, offsets) error) error {
 	return s.use(ctx, ctx, func(ctx context.Context, c *conn) error {
 		o := offsets{conn: c, of: s.target.Table}

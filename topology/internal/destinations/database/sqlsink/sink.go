@@ -30,10 +30,10 @@ type Sink struct {
 	// tombstones mean.
 	topic      string
 	tombstones destination.Tombstones
-	// deliveries remembers which topics the job has appended to a table; see copied.go. It may be
-	// nil.
+	// deliveries records in the checkpoint store which topics the job has begun to copy. That keeps a
+	// table that has lost its cursors from getting the records twice; see copied.go. It may be nil.
 	deliveries destination.Deliveries
-	// openLog connects to that topic, for a writer that needs records of other partitions. others
+	// openLog connects to the topic, for a writer that needs records of other partitions. others
 	// opens the job's other sinks that write a table.
 	openLog func(context.Context) (destination.Log, error)
 	others  func() []destination.Destination
@@ -52,8 +52,8 @@ type Sink struct {
 	origin destination.Origin
 	// warned has the logged messages of table.warnings.
 	warned sync.Map
-	// rejecting and deleting limit the rate of the warnings of rejected records, and of rows that a
-	// search has deleted and inserted again.
+	// rejecting limits the rate of warnings about rejected records. deleting does so for rows that were
+	// deleted and inserted again, to resolve parked changes that wait for each other.
 	rejecting, deleting seldom.Log
 
 	// Each of these guards a warning that is logged only once.
@@ -91,9 +91,11 @@ func (s *Sink) closeIdle() {
 	}
 }
 
-// use calls f with a connection of the pool, and connects first if needed. The context ctx limits
-// only the wait for a free connection. f gets a context that ends with the context requests, or
-// after the sink's timeout. So a shutdown can let a running transaction finish.
+// use calls f with a connection of the pool, and connects first if needed. It takes two contexts, so
+// that a shutdown can end the wait for a connection and still let a running transaction finish:
+//
+//   - ctx limits only the wait for a free connection.
+//   - requests, with the sink's timeout added, limits the connecting and is passed to f.
 func (s *Sink) use(ctx, requests context.Context, f func(context.Context, *conn) error) (err error) {
 	if ctx.Err() != nil {
 		return ctx.Err()

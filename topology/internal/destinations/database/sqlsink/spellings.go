@@ -18,9 +18,11 @@ import (
 // MergesKeys implements destination.KeyMerger.
 func (s *Sink) MergesKeys(ctx context.Context) (merges bool, err error) {
 	err = s.inspect(ctx, func(_ context.Context, _ *conn, t *table) error {
-		// If the result is true, a repair of the job's state writes all rows again after its
-		// tombstones. A table that refuses a second spelling needs that too, because it may have
-		// rejected a new row while the old one was still there.
+		// A repair (a rebuild or a rollback) writes tombstones for obsolete keys. Such a tombstone
+		// could delete the row of another spelling. So if the result is true, the repair writes all
+		// rows again after the tombstones. That is also needed for a table in which the row of one
+		// spelling blocks the others (refusesSpellings): it may have rejected a new row while the
+		// old one was still there.
 		merges = t.mergesKeys || t.refusesSpellings
 		return nil
 	})
@@ -34,6 +36,7 @@ func (t *table) setSpellings() {
 	for n, i := range t.key {
 		column := &t.columns[i]
 		switch {
+		// The column itself takes different texts as equal, as citext does with Ann and ann.
 		case column.mergesTexts:
 			const message = "two spellings of a key can be one row, so a change of the spelling can lose the row " +
 				"if the topic has several partitions"
@@ -41,6 +44,8 @@ func (t *table) setSpellings() {
 				"or make the column %q plain text", column.name)
 		case column.keepsApart(t.target.Key[n].Type):
 			continue
+		// The sink can compare spellings only for the types in standardSpellings, and for dates and
+		// timestamps, which it always writes in one form.
 		case standardSpellings[column.cast] == nil && !column.isInstant():
 			t.looseColumn = column.name
 		}
@@ -59,7 +64,8 @@ func (t *columnType) keepsApart(field *schema.Type) bool {
 	return !hasSpellings && !t.array
 }
 
-// HasWritten implements destination.KeyMerger.
+// HasWritten implements destination.KeyMerger. It reports whether the cursors in the database have
+// reached the positions in ends.
 func (s *Sink) HasWritten(ctx context.Context, ends []record.Position) (bool, error) {
 	err := s.inspect(ctx, func(ctx context.Context, c *conn, t *table) error {
 		topic, err := offsets{conn: c, of: t.name}.knownTopic(ctx, ends[0])

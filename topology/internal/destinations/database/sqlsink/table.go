@@ -16,7 +16,8 @@ type table struct {
 	dialect *dialect
 	// name always has a schema.
 	name sqltable.Name
-	// read is a time before the catalog was read.
+	// read is when the reading of the catalog began. It tells whether this description may be
+	// stale.
 	read time.Time
 	// byName, byFolded and key hold indexes into columns. byName is by the exact name of a field,
 	// and byFolded by the name in lower case. key is in the order of the key's parts.
@@ -32,11 +33,11 @@ type table struct {
 	grouping                 grouping
 	// mergesKeys is true if different Kafka keys can write one row.
 	mergesKeys bool
-	// looseColumn names a key column whose spellings neither the sink nor the table can compare, or
-	// is empty. Spellings are different Kafka keys for one row, such as 070 and 70; see
-	// respelled.go.
+	// looseColumn names a key column of a type, such as inet, for which the sink cannot tell which
+	// Kafka keys are spellings of the same row, or is empty; see respelled.go.
 	looseColumn string
-	// refusesSpellings is true if the row of a key blocks the other spellings of that key.
+	// refusesSpellings is true if a MySQL collation or prefix index treats different keys, such as
+	// Ann and ann, as equal. The row of one cannot be written while that of the other exists.
 	refusesSpellings bool
 	// conflicts names each reason for which the row of one key can block another key, with its fix.
 	conflicts []string
@@ -56,7 +57,8 @@ type column struct {
 	generated, fixedIdentity bool
 	// known is true if a known field or a part of the key has this column.
 	known bool
-	// always is true if a record without the field writes NULL. Otherwise it leaves the column out.
+	// always is true if every write includes this column, with NULL if the record lacks the field.
+	// If it is false, the write for such a record omits the column.
 	always bool
 }
 

@@ -13,12 +13,15 @@ import (
 	"github.com/weirstream/weir/internal/formats/timetext"
 )
 
-// This file converts JSON values to the texts of cells, and checks that no digit is lost. The parts
-// that differ between the databases are in their codecs.
+// This file converts a JSON value to the text that is sent to the database for its column, and checks
+// that no digit is lost. The parts that differ between the databases are in their codecs.
+//
+// "The column rounds" (columnType.rounds) means that the sink allows a value with more digits than
+// the column keeps. fit.go decides that for each column.
 
 const widenColumn = "widen the column"
 
-// These errors quote no value, so every client of the status may see them.
+// These errors contain no data of a record, so the job's status may show them to anyone.
 var (
 	errRounded   = errors.New("the value would lose digits; " + widenColumn)
 	errNotList   = errors.New("the value is not a list")
@@ -83,8 +86,9 @@ func (t *columnType) appendText(dst, text []byte) ([]byte, error) {
 	return t.codec.appendBytes(dst, raw)
 }
 
-// nearestInteger rounds half to even, as the servers do for a double. They would treat the text of
-// that double as an exact number. Any text other than a number stays as it is.
+// nearestInteger rounds a number half to even, as the servers do when they store a double in an
+// integer column. The sink must round by itself because it sends text, which the servers would take
+// for an exact number and not for a double. Any text other than a number stays as it is.
 func nearestInteger(text []byte) []byte {
 	f, err := strconv.ParseFloat(string(text), 64)
 	if err != nil || !bytes.ContainsAny(text, ".eE") {
@@ -113,6 +117,7 @@ func (t *columnType) fittingTime(text []byte) (at time.Time, isInstant bool, _ e
 	if !ok {
 		return at, false, errNotTime
 	}
+	// With cuts, the micro- and nanoseconds that the column cannot keep are dropped, and not rounded.
 	if t.cuts {
 		at = at.Truncate(time.Duration(math.Pow10(9 - max(t.scale, millisecondDigits))))
 	}

@@ -119,7 +119,8 @@ func asTop(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *ranking {
 	ties, place := cmp.Or(o.StateArgs["top.ties"], "row_number") != "row_number", o.StateArgs["top.place_as"]
 	s := &r.state
 	r.several = r.n > 1 || ties
-	// SQL gave its tops typed input, and output: changes exactly for several rows without a window.
+	// A top that an old release compiled from SQL has typed input. It has output: changes if, and
+	// only if, it keeps several rows and has no window. Any other top is left alone.
 	if emitsRows(*o) || s.Input.Columns == nil || s.Changes != (r.several && s.Window == nil) {
 		return nil
 	}
@@ -142,7 +143,8 @@ func asTop(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *ranking {
 	if !r.several && b.Operator(o.Name+stepname.Rows) != nil {
 		r.results.Form, r.results.From = packed.InList, rowOf([2]string{top.ListColumn, row.Any.String()})
 	}
-	// A top whose order is not in SQL, or whose rows have other keys, was written by hand.
+	// The top was written by hand if its sort terms (top.by) are not all sql("...") expressions, or
+	// if its rows have other keys than SQL gave them.
 	if r.unwrapper == "" || !terms.MatchString(o.StateArgs["top.by"]) || !r.hasRowKeys(b, o) {
 		return nil
 	}

@@ -35,7 +35,9 @@ func (c *Conversion) convertJoin(o *blueprint.OperatorBlueprint, right packed.Fo
 	}
 	right.Carrier, right.Left = packed.InRightSide, state.Values[verb.Left]
 	results, selection := joinResults(right.Left, right.To)
-	if !strings.Contains(o.Does, selection) { // SQL has not written the join, so the change is an edit
+	// A join that was compiled from SQL has exactly this selection. Any other was written by hand.
+	// It is not converted, so its new input counts as a user's edit of the pipeline.
+	if !strings.Contains(o.Does, selection) {
 		return
 	}
 

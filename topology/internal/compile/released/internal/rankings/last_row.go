@@ -39,7 +39,8 @@ type lastRow struct {
 	layout *aggregate.Layout
 	// arguments has the argument of each aggregate function: the call of ROW_VERSION or ARRAY.
 	arguments []*expr.Expr
-	// nullsFirst is true if top.by begins with a term for the rows without a time.
+	// nullsFirst is true if top.by begins with "(time IS NULL) desc", which ranks rows without a time
+	// first.
 	nullsFirst bool
 }
 
@@ -52,8 +53,8 @@ const positionsField = "positions$"
 // readers got. They differ in the variant by time, where a map has unpacked the string of
 // ROW_VERSION into a JSON object.
 func asLastRow(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *ranking {
-	// SQL has generated a running aggregate (State) with one input and a name such as latest-last.
-	// It did not have emit: on_checkpoint (State.Time).
+	// The operator must be an aggregate, which is what has a State. As SQL generated it, it has one
+	// input, a name such as latest-last, and no emit: on_checkpoint (State.Time).
 	if o.State == nil || o.State.Time || len(o.From) != 1 || !numberedName.MatchString(o.Name) {
 		return nil
 	}
@@ -86,6 +87,7 @@ func asLastRow(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *ranking 
 	if r.results.Form == packed.InArrays {
 		return r
 	}
+	// In the variant by time, SQL always made the map VERSION_ROW the aggregate's only reader.
 	if r.unwrapper == "" {
 		return nil
 	}
@@ -122,8 +124,9 @@ func columnsOf(o *blueprint.OperatorBlueprint) keyed.Values {
 func (c *Conversion) convertLastRow(r *ranking) {
 	order, layout := r.name+stepname.Order, r.last.layout
 	r.state = top.State{Form: 1, Input: r.results.To, Latest: r.results.Form == packed.InArrays}
-	// The top keeps the TTL (Life) and the deadline of the aggregate. It emits one row for each
-	// key, without ties or a column for the rank.
+	// The top keeps the TTL (Life) of the aggregate, and its option final_at (DeadlineState), the
+	// time at which a key leaves the state. It emits one row for each key, without ties or a column
+	// for the rank.
 	r.state.KeysState = expiry.KeysState{Expires: layout.Life != nil, DeadlineState: layout.DeadlineState}
 	r.state.EmitRows(1, false, false)
 	if o := c.plan.Operator(order); o != nil {
@@ -132,7 +135,7 @@ func (c *Conversion) convertLastRow(r *ranking) {
 	}
 
 	// A top sorts in its own queue. So it takes over the waiting and the in-flight records of the
-	// stage.
+	// stage, and the stage's element of Backlogs, which describes records that wait because of a TTL.
 	c.remove(order)
 	c.receivers[order] = r.name
 	if backlog, sorts := c.plan.Backlogs[order]; sorts {

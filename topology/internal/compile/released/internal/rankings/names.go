@@ -18,7 +18,8 @@ import (
 //
 // ../../../doc.go defines "in-flight record".
 
-// remove deletes a step, and leaves the references to it.
+// remove deletes a step from the plan. Other steps may still name it as their input, and the caller
+// must redirect those.
 func (c *Conversion) remove(step string) {
 	isStep := func(o blueprint.OperatorBlueprint) bool { return o.Name == step }
 	c.plan.Operators = slices.DeleteFunc(c.plan.Operators, isStep)
@@ -45,7 +46,9 @@ func (c *Conversion) rename(names map[string]string) {
 var numberedName = regexp.MustCompile(`^(.*-)(top|last)(-\d+)?$`)
 
 // renameLastRows renames each former aggregate for the last row by time from QUERY-last to
-// QUERY-top, and numbers the rankings of its query again. It returns the new names of found.
+// QUERY-top, and numbers the rankings of its query again. Such an aggregate is recognized by the
+// form packed.InVersion of its results; see lastRow. The result has the current name of each ranking
+// in found, whether it was renamed or not.
 func (c *Conversion) renameLastRows(found []*ranking) (converted []string) {
 	// byTime has the aggregates to rename, and queries their prefixes, such as "latest-". parts[1]
 	// is such a prefix, and parts[2] is "top" or "last".

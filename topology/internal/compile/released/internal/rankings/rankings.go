@@ -8,7 +8,8 @@
 //
 // A converted row keeps its key, because its old position in the list becomes its slot, the number
 // that today's top appends to the key. The state downstream and the keys in topics therefore stay
-// valid. The package has its own copy of the wording in the plans of those releases.
+// valid. The package recognizes the old steps by the texts that those releases wrote into their
+// plans, and keeps its own copy of these texts.
 //
 // For a top-1, the conversion is:
 //
@@ -84,8 +85,9 @@ type Conversion struct {
 	calls map[string][]string
 }
 
-// Convert returns stored with today's steps in place of its old rankings, UNNESTs and kept tables
-// (kept.go). If there are none, it returns stored itself and a nil Conversion.
+// Convert returns stored with today's steps in place of its old rankings, UNNESTs and kept tables,
+// which are tables whose rows only a top has stored (kept.go). If there are none, it returns stored
+// itself and a nil Conversion.
 func Convert(stored, now *blueprint.Blueprint) (*blueprint.Blueprint, *Conversion) {
 	found, unnests := replaced(stored, now), retypedUnnests(stored, now)
 	if found == nil && unnests == nil && !slices.ContainsFunc(stored.Operators, isKept) {
@@ -121,7 +123,9 @@ func newConversion(stored, now *blueprint.Blueprint) *Conversion {
 	return c
 }
 
-// copyOf returns a deep copy of a part of a plan. It lacks the typed steps, which then follow from the prose.
+// copyOf returns a deep copy of a part of a plan. The copy goes through JSON, and so lacks the
+// expression trees (OperatorBlueprint.Step). They are parsed from the description in Does when they
+// are needed.
 func copyOf[T any](part T) (copied T) {
 	_ = json.Unmarshal(jsonOf(part), &copied) // the type has written this text
 	return copied
@@ -196,7 +200,9 @@ func (c *Conversion) Destination(stored string) string {
 	if !converts {
 		return name
 	}
-	name = strings.ReplaceAll(name, physical.UnreadMark, "") // such a column is null in both forms
+	// UnreadMark follows a pruned column. That column is null before and after the conversion, and
+	// with the mark the list of columns would not match below.
+	name = strings.ReplaceAll(name, physical.UnreadMark, "")
 	name = strings.Replace(name, taken(rows.From, rows.Carrier), taken(rows.To, rows.Carrier), 1)
 	return physical.WithFormerRows(name, rows)
 }

@@ -21,6 +21,8 @@ import (
 // downstream in two ways. Those that store the rows need a conversion, up to the first step that
 // makes new rows, such as a map. And the stored descriptions further on quote the old steps, as in
 // a key that means "shop of top[0]", which would look like an edit. This file corrects both.
+//
+// A call is an operator that calls a user's function, and adds the result to each row as a field.
 
 // convertReaders converts the rows of a stream in the operators that store them or pass them on. A
 // join is converted only if the stream feeds its right side and not its left. That is where SQL has
@@ -54,7 +56,8 @@ func (c *Conversion) convertReaders(stream string, rows packed.FormerRows) {
 // withResults adds the columns that the call of a function adds to its rows.
 //
 // If a function downstream of the ranking adds the field t, the steps after the call have stored t
-// too. A JSON object lists no columns, so only the new form needs it then.
+// too. So t joins both the old columns (From) and the new ones (To). The exception is old rows that
+// are JSON objects: their description lists no columns, so t is added only to To.
 func withResults(rows packed.FormerRows, call *dag.OperatorNode) packed.FormerRows {
 	for _, column := range keyed.ValuesOf(&call.Out).Columns {
 		if call.In.Fields.Index(column[0]) >= 0 {
@@ -124,8 +127,9 @@ func (c *Conversion) replaceBehind(operator string, pairs ...string) {
 }
 
 // renameCall gives the result field of a stored call the name that it has in the new plan, if
-// nothing else differs. That name has a hash of the arguments, whose text unwrapColumns has
-// changed.
+// nothing else differs. The two names differ because they end in a hash of the call's arguments, and
+// those no longer take the first item of an array; see unwrapColumns. The rename is also noted in
+// c.calls for each step downstream of the ranking.
 func (c *Conversion) renameCall(ranking string, was *blueprint.OperatorBlueprint) {
 	is := c.now.Operator(was.Name)
 	if is == nil {

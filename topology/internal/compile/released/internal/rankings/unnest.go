@@ -22,7 +22,7 @@ import (
 // ranking.
 
 // unnestsRows reports whether o is an UNNEST that emits typed rows. It is false in an old plan,
-// which has neither typed steps nor that option.
+// which has neither expression trees (Step) nor the option flatmap.RowsOption.
 func unnestsRows(o blueprint.OperatorBlueprint) bool {
 	return o.Step != nil && o.Step.Value(flatmap.RowsOption).Given()
 }
@@ -64,7 +64,9 @@ func (c *Conversion) convertUnnest(o *blueprint.OperatorBlueprint) {
 	}
 
 	does := o.Does + flatmap.RowsSuffix
-	described := strings.NewReplacer(does, does, o.Does, does) // an equal step may be converted already
+	// A reader may quote an equal UNNEST that is converted already. The first pair keeps that text
+	// from getting the suffix twice.
+	described := strings.NewReplacer(does, does, o.Does, does)
 	o.Does = does
 	for _, reader := range c.downstream(o.Name) {
 		if did, reads := reader.StateArgs[dag.TableArg]; reads {
@@ -76,7 +78,9 @@ func (c *Conversion) convertUnnest(o *blueprint.OperatorBlueprint) {
 
 // readsTable reports whether a stateless operator gets the changes of a table.
 func (c *Conversion) readsTable(o *blueprint.OperatorBlueprint) bool {
-	if g := blueprint.GraphOf(c.now); g != nil && g.Operator(o.Name) != nil { // a plan does not show table: false
+	// Prefer the new graph. A stored plan does not record the option "table: false", which turns a
+	// table into a stream, so the search below could be wrong.
+	if g := blueprint.GraphOf(c.now); g != nil && g.Operator(o.Name) != nil {
 		return g.Operator(o.Name).In.Table
 	}
 
