@@ -27,8 +27,8 @@ type automaticSavepoint struct {
 	status   *status.Tracker
 	// last is the checkpoint that the attempt follows, or nil.
 	last *checkpoint.Manifest
-	// beforeReplay is set if the attempt abandons the replay of a rebuild. It is the manifest of
-	// the checkpoint from before that rebuild.
+	// beforeReplay is zero unless the last committed checkpoint was taken during the replay of a
+	// rebuild. It is then the manifest of the checkpoint from before that rebuild.
 	beforeReplay record.Blob
 	// restored is nil if the attempt starts without state.
 	restored stored.State
