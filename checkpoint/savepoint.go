@@ -15,13 +15,15 @@ import (
 // This file has the format of a savepoint. savepoints.go writes, reads and deletes savepoints in a
 // store.
 
-// SavepointVersion is the version of a savepoint without clocks. All released versions are read.
+// SavepointVersion is the oldest format version, which has none of the additions below.
+// DecodeSavepoint reads every version that a release of Weir has written.
 const SavepointVersion = 2
 
 // ClockedSavepointVersion adds the clocks of positions. It is written only if a position has one.
 const ClockedSavepointVersion = 3
 
-// CursorSavepointVersion adds the cursors of sinks that deliver. It is written only if there is one.
+// CursorSavepointVersion adds the cursors of sinks that copy their topic to a destination. It is
+// written only if there is a cursor.
 const CursorSavepointVersion = 4
 
 // InFlightSavepointVersion adds in-flight records. It is written only if the checkpoint has some.
@@ -30,7 +32,8 @@ const InFlightSavepointVersion = 5
 // RemoteSavepointVersion adds positions in other Kafka clusters. It is written only if there is one.
 const RemoteSavepointVersion = 6
 
-// WrittenSavepointVersion adds the offsets of upsert topics, and record.Clock.Ahead.
+// WrittenSavepointVersion adds the offsets of upsert topics (Savepoint.Written). It also adds
+// record.Clock.Ahead, an event time that is too far in the future to have raised the watermark yet.
 const WrittenSavepointVersion = 7
 
 // Savepoint is the state of a job at one committed checkpoint, in a form that depends on no back
@@ -57,7 +60,8 @@ type Savepoint struct {
 	Checkpoint record.CheckpointID `json:"checkpoint"`
 	// Manifest is the digest of the checkpoint's manifest.
 	Manifest string `json:"manifest_blake3"`
-	// Groups is the number of key groups that the entries are sorted by. A restore may have another.
+	// Groups is the number of key groups that the entries are sorted by. A job may restore the
+	// savepoint with a different number.
 	Groups int `json:"key_groups"`
 	// Plan describes sources, operators and sinks of the pipeline, and what the operators keep;
 	// topology.Blueprint reads it.
@@ -69,11 +73,13 @@ type Savepoint struct {
 	// Cursors are those of the checkpoint, since version 4.
 	Cursors []record.Position `json:"cursors,omitempty"`
 	// InFlight are the in-flight records of the checkpoint, since version 5. Their files have the
-	// same format as there, and are named relative to the savepoint's directory.
+	// same format as in a checkpoint, and are named relative to the savepoint's directory.
 	InFlight []record.InFlight `json:"in_flight,omitempty"`
-	// TableFiles are those of the checkpoint, since version 6. They are named like the other files.
+	// TableFiles are the checkpoint's copies of the files from which sources read their tables,
+	// since version 6. They too are named relative to the savepoint's directory.
 	TableFiles []TableFile `json:"table_files,omitempty"`
-	// Written is that of the checkpoint if the job has an upsert topic, since version 7.
+	// Written relates the checkpoint to the records in the output topics, since version 7. It is
+	// set only if the job has an upsert topic.
 	Written *Written `json:"written,omitempty"`
 }
 
@@ -129,7 +135,8 @@ func (s *Savepoint) Encode() ([]byte, error) {
 		s.version(), digest.Of(body), body), nil
 }
 
-// DecodeSavepoint reads what Encode wrote, and nothing else.
+// DecodeSavepoint parses the output of Encode. It rejects unknown versions and fields, a wrong
+// digest, and content that is not valid.
 func DecodeSavepoint(content []byte) (*Savepoint, error) {
 	var version struct{ Version int }
 	if err := json.Unmarshal(content, &version); err != nil {

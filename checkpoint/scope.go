@@ -15,8 +15,9 @@ type Scope struct {
 	// Missing has the latest time of a record that the replay lacks, by source. It is record.EndOfTime
 	// if that time is unknown. A complete source has no entry.
 	Missing map[string]int64 `json:"missing,omitempty"`
-	// Starts has, by source of the plan, the offset of each partition at which the replay begins.
-	// The times in Missing hold for the records before these offsets.
+	// Starts maps each source to the offsets at which the replay begins in its partitions. A source
+	// with a topic pattern has one entry for each topic, named SOURCE/TOPIC. The times in Missing
+	// describe the records before these offsets.
 	Starts map[string][]int64 `json:"starts,omitempty"`
 	// Tables are the sources whose rows the replay takes from the job's state.
 	Tables []string `json:"tables,omitempty"`
@@ -41,7 +42,8 @@ const (
 	Kept Treatment = "kept"
 	// FromHorizon corrects only the rows after a horizon.
 	FromHorizon Treatment = "horizon"
-	// Lossy computes the output from the remaining input, although that may make right rows wrong.
+	// Lossy computes the output from the remaining input, although that may overwrite correct rows
+	// with wrong ones.
 	Lossy Treatment = "lossy"
 )
 
@@ -58,10 +60,12 @@ type Decision struct {
 // Horizon separates the rows that a rebuild may change from the earlier ones. The zero value
 // protects no row.
 type Horizon struct {
-	// Time is the least timestamp of a result that counts, in milliseconds.
+	// Time is the horizon, in milliseconds. If the key of a row has no time, the record's timestamp
+	// is compared with Time, and an earlier row is left unchanged.
 	Time int64 `json:"time"`
-	// Column is a member of the key that grows with the time of a row. It is empty if the whole key
-	// does. Last is its greatest value before the horizon, or empty if the key tells no time.
+	// Column names the field of a JSON key that holds the time of the row, such as the start of its
+	// window. It is empty if the whole key is that time. Last is the greatest such time that is still
+	// before the horizon, as text. Last is empty if the keys have no time.
 	Column string `json:"column,omitempty"`
 	Last   string `json:"last,omitempty"`
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Errors of a store, by what the caller can do.
+// The errors of a store. Each calls for a different reaction from the caller.
 var (
 	// ErrExists means that a name is taken by other content. Trying again does not help.
 	ErrExists = contract.ErrExists
@@ -36,29 +36,32 @@ type CorruptError = contract.CorruptError
 // methods may be called by any goroutine, and by several processes on one store. Errors other than
 // those above may be transient, and should be retried.
 type Store interface {
-	// Create makes content durable under a name. If the name is taken by the same content, it succeeds; by other
-	// content, it fails with ErrExists.
+	// Create makes content durable under a name. If the name already has the same content, Create
+	// succeeds. If it has other content, Create fails with ErrExists.
 	Create(ctx context.Context, name string, content []byte) (record.Blob, error)
-	// CreateFrom does the same with a file that never changes again, and may link to it.
+	// CreateFrom is like Create, but takes the content from the local file at path. That file must
+	// never change again, because the store may hard-link it instead of copying it.
 	CreateFrom(ctx context.Context, name, path string) (record.Blob, error)
-	// Open reads a file; ErrNotFound if it is not there.
+	// Open opens a file for reading. It returns ErrNotFound if the file does not exist.
 	Open(ctx context.Context, name string) (io.ReadCloser, error)
 	// OpenAt opens a file for random access. ctx also applies to the reads, which may be
 	// concurrent.
 	OpenAt(ctx context.Context, name string) (File, error)
-	// Fetch puts a blob at path, where nothing is yet, after checking size and digest
-	// (CorruptError). The file may share its storage with the store and must not be written to.
+	// Fetch puts a blob at the local path, which must not exist yet. It returns a CorruptError if the
+	// size or the digest is wrong. The file may share its storage with the store, and must not be
+	// written to.
 	Fetch(ctx context.Context, blob record.Blob, path string) error
-	// Link does the same by a hard link, if the blob lies on the file system of path, and says
-	// whether it did. It checks the size alone, so it is for files whose content is checked when it
-	// is read.
+	// Link creates path as a hard link to the blob, if both are on one file system, and reports
+	// whether it did. Unlike Fetch, it checks only the size, so it is for files whose content is
+	// checked when it is read.
 	Link(ctx context.Context, blob record.Blob, path string) (bool, error)
 	// List returns the sorted names below a directory. A missing directory has none.
 	List(ctx context.Context, folder string) ([]string, error)
 	// Remove durably deletes a file. A missing file is not an error.
 	Remove(ctx context.Context, name string) error
-	// Sweep removes the temporary data of unfinished writes to folder that are older than before.
-	// Writes to other directories are left alone if the store can tell them apart.
+	// Sweep removes the temporary data of unfinished writes to folder, if that data dates from
+	// earlier than the given time. Writes to other directories are left alone if the store can tell
+	// them apart.
 	Sweep(ctx context.Context, folder string, before time.Time) error
 }
 

@@ -10,7 +10,8 @@ import (
 	"time"
 )
 
-// viewFileLifetime is the age at which Collect removes a ViewFile. Its view may no longer exist.
+// viewFileLifetime is the age at which Collect removes a ViewFile. Without this limit, the
+// files of a view that was removed from the pipeline would stay forever.
 const viewFileLifetime = 7 * 24 * time.Hour
 
 // ViewFile is a snapshot of a view. It is a cache that belongs to no checkpoint, and may be removed at
@@ -58,7 +59,8 @@ func (c *Catalog) CreateViewFile(ctx context.Context, f ViewFile, path string) e
 	return err
 }
 
-// OpenViewFile reads f. The caller must check its content.
+// OpenViewFile opens f for reading. No manifest has a digest of f, so the caller must detect a
+// damaged file itself.
 func (c *Catalog) OpenViewFile(ctx context.Context, f ViewFile) (io.ReadCloser, error) {
 	return c.store.Open(ctx, c.nameOfViewFile(f))
 }

@@ -10,8 +10,8 @@ import (
 )
 
 // This file takes a barrier through the chains of a subtask, and collects the subtask's part of the
-// checkpoint on the way. overtake.go has what unaligned barriers add, and reporter.go stores the
-// result.
+// checkpoint on the way. overtake.go has what unaligned barriers add. The snapshot goroutine, in
+// reporter.go, stores the result.
 
 // checkpoint holds this subtask's part of a checkpoint in progress.
 type checkpoint struct {
@@ -25,7 +25,8 @@ type checkpoint struct {
 	durable chan struct{}
 	// idle is true if the subtask has read no record between the previous barrier and this one.
 	idle bool
-	// settled and results become Report.Settled and Report.Results.
+	// settled is true if no work at all is left, and results counts the records written up to the
+	// barrier. They become Report.Settled and Report.Results.
 	settled bool
 	results int64
 	// left is the number of chains that the barrier has yet to pass.
@@ -54,7 +55,8 @@ type checkpoint struct {
 	overdraft overdraft
 	// unfinished is the work that the barrier has left in the steps (delays.go).
 	unfinished unfinished
-	// asksToSettle and serviceDown are those of Report.
+	// asksToSettle is true if rows or errors wait for a settled barrier. serviceDown is true if
+	// calls wait for an unavailable service. Both go into the Report.
 	asksToSettle, serviceDown bool
 	// parkAt is when a final barrier stops waiting for services, or zero for never.
 	parkAt time.Time
@@ -64,7 +66,8 @@ type checkpoint struct {
 type frozen struct {
 	operator string
 	snapshot Snapshot
-	// backfilling is record.StateHandle.Backfilling.
+	// backfilling is true for a table whose new readers still lack some of its stored rows. It
+	// becomes record.StateHandle.Backfilling.
 	backfilling bool
 }
 
@@ -140,7 +143,9 @@ func (s *Subtask) forward(c *chain) error {
 	if err := catchUpEdges(s, c); err != nil {
 		return err
 	}
-	for _, n := range c.netted { // the dead letter of a refused row must precede the barrier
+	// These outputs write before the barrier is sent on. A topic may refuse one of their rows, and
+	// the dead letter of that row must precede the barrier.
+	for _, n := range c.netted {
 		if err := n.pass(s, cp, c.unsettled); err != nil {
 			return err
 		}
@@ -151,7 +156,7 @@ func (s *Subtask) forward(c *chain) error {
 		}
 	}
 
-	// The first line tells whether a finite job or a repair is done (finite.go). The second tells
+	// cp.settled tells whether a finite job or a repair is done (finite.go). cp.leavesResults tells
 	// whether results of earlier records are still to come (flushes.go).
 	cp.settled = cp.settled && c.settled(s.steps) && s.time.appliedAtCut(c)
 	cp.leavesResults = cp.leavesResults || c.asyncBusy() || s.time.behind()
@@ -211,7 +216,8 @@ func (s *Subtask) checkpointOf(b record.Barrier) *checkpoint {
 		}
 	}
 	cp := &checkpoint{id: b.Checkpoint, barrier: b, left: len(s.chains), settled: s.opts.Finite || s.opts.Cut != nil}
-	// Only a trigger has Settle. The barrier that goes through the channels does not.
+	// Settle is set only in the coordinator's trigger. cp.patient remembers it, and it is cleared
+	// in the barrier that the chains send through the channels.
 	cp.patient, cp.barrier.Settle = b.Settle, false
 	cp.settlesAll = settlesAllChains(s, b)
 	cp.settleBy = s.opts.Now().Add(s.opts.SettleTimeout)
@@ -268,15 +274,16 @@ func (s *Subtask) passStep(c *chain, i int) (more bool, err error) {
 }
 
 // passOwed calls the function pass with the results that step i has made at a barrier, if there are
-// any. Results with event time are first made due no earlier than the step's watermark, which the
-// steps downstream may have had already.
+// any. The steps downstream may have had this step's watermark already, and must not get a record
+// that is due before it. So an earlier due time of a result is first raised to that watermark.
 func (s *Subtask) passOwed(i int, pass func(int, *record.Batch) error) error {
 	st := &s.steps[i]
 	if len(st.owed.Records) == 0 {
 		return nil
 	}
 
-	// Nothing sorts the results that merging has put off, so they keep their times.
+	// The results of a step that merges (merge.go) keep their due times, because no step downstream
+	// sorts them.
 	if s.opts.Plan.Steps[i].EventTime && !st.merges {
 		delay(st.owed.Records, st.watermark)
 	}

@@ -10,8 +10,8 @@ import (
 // include the step that encodes the results for a sink. This file finds the runs of a plan, calls
 // them, and keeps the statistics of each step in them.
 
-// maxFused limits the steps of a run. Each step starts a run of its own, because records may enter a
-// chain at any step.
+// maxFused limits the number of steps in a run. Runs overlap: records may enter a chain at any
+// step, so the steps a, b and c give the runs abc, bc and c.
 const maxFused = 16
 
 // fusedSteps is the result of topology.Fuse. Package fuse describes the methods.
@@ -28,7 +28,8 @@ type fusedSteps interface {
 // fusedRun is a run of fused steps with its place in the plan.
 type fusedRun struct {
 	fusedSteps
-	// parted is nil unless the run takes a batch in parts.
+	// parted is nil unless the first step has chunked output (topology.Parted). The run then
+	// processes a batch a few records at a time.
 	parted partedSteps
 	steps  []int
 	// encoder is the index of the step that follows the run and encodes its results for a sink.
@@ -94,9 +95,9 @@ func (run *fusedRun) processPart(s *Subtask, b *record.Batch) (rest []record.Rec
 	return rest, run.complete(s, b, encode)
 }
 
-// begin starts a batch, and reports whether the run encodes it. It does not if the records have to
-// wait at the edge before the encoder. They then stay rows, because a checkpoint may store them as
-// input of the encoder.
+// begin starts a batch, and reports whether the run also encodes it. It does not if the records
+// have to wait at the edge before the encoder. A checkpoint may store waiting records as input of
+// the encoder, so they must not be encoded yet.
 func (run *fusedRun) begin(s *Subtask, b *record.Batch) (encode bool) {
 	encode = run.encoder >= 0 && (run.edge < 0 || s.edges[run.edge].direct())
 	run.Begin(b, encode)

@@ -70,11 +70,13 @@ func (s *Subtask) drain(c *chain) (worked bool, err error) {
 		return s.replay(c)
 	}
 	for i := range c.inputs {
-		if c.inputs[i].channel.Empty() || c.aligner.Held(i) { // first, because ready looks at every outgoing channel
+		// This test is cheaper than c.ready below, which looks at every outgoing channel.
+		if c.inputs[i].channel.Empty() || c.aligner.Held(i) {
 			continue
 		}
-		// The previous message may have left records in the replay queue, which go first. A parked
-		// chain only stores its input in the final checkpoint, so it need not be ready.
+		// The previous message may have left records in the replay queue, which go first. A chain
+		// is parked if the final barrier has stopped waiting for its service (park.go). It then
+		// only stores its input in the final checkpoint, so it need not be ready.
 		if len(c.ahead) > 0 || !c.parked && !c.ready() {
 			return worked, nil
 		}
@@ -112,7 +114,9 @@ func (s *Subtask) receive(c *chain, input int, m exchange.Message) error {
 			m.Batch.Records = m.Batch.Records[1:]
 		}
 		if m.HasWatermark {
-			c.inputs[input].watermark = m.Watermark // no step sees it before the records are through
+			// The watermark follows the records. Noting it first is safe, because the steps get it
+			// only after the batch has been delivered.
+			c.inputs[input].watermark = m.Watermark
 		}
 		err := s.deliverReceived(c.index, c.inputs[input].targets, m.Batch)
 		s.opts.Mesh.Recycle(m.Batch)
@@ -149,9 +153,9 @@ func (s *Subtask) deliverReceived(chain int, targets []topology.Target, b *recor
 }
 
 // deliver passes b on to each target in a chain. Targets may change the records, so all but the
-// last get a copy. It skips a target that is muted (Options.Muted) or has had these reread records
-// before. If older records wait for a target in the replay queue, these join them there. The caller
-// still owns b afterwards.
+// last get a copy. It skips a target that is muted (Options.Muted), or that has had these records
+// before they were reread (reread.go). If older records wait for a target in the replay queue, the
+// records of b are queued behind them. The caller still owns b afterwards.
 func (s *Subtask) deliver(chain int, targets []topology.Target, b *record.Batch) error {
 	for i, t := range targets {
 		if len(b.Records) == 0 {

@@ -28,7 +28,8 @@ type Subtask struct {
 	// netted has the netted outputs of all chains.
 	netted     []*nettedOutput
 	tombstones tombstoneHolders
-	// keyless is the buffer of toSink, and visible is that of write.
+	// keyless and visible are reused buffers: toSink copies records into keyless to remove their
+	// keys, and the method write copies them into visible to change their timestamps.
 	keyless, visible []record.Record
 	// received is the buffer of deliverReceived.
 	received record.Batch
@@ -38,7 +39,7 @@ type Subtask struct {
 	// yet to deliver it (see collect).
 	owed bool
 	// open lists the checkpoints that are triggered and not yet handed to the snapshot goroutine,
-	// oldest first.
+	// oldest first. That goroutine is reporter.run, which stores the frozen state and reports.
 	open []*checkpoint
 	// started is true once Begin has taken effect, and final once the final barrier was triggered.
 	started  bool
@@ -75,9 +76,11 @@ type commands struct {
 	// begin is the argument of Begin, until the subtask has applied it.
 	begin    *record.Identity
 	triggers []record.Barrier
-	// overdue is the newest barrier that is to go on unaligned.
+	// overdue is the newest barrier whose alignment timeout has ended, so that it becomes
+	// unaligned.
 	overdue record.CheckpointID
-	// sealed is the time of Seal, or nil. The mutex does not guard it.
+	// sealed is the time at which Subtask.Seal stopped the operators' wall clock, or nil. The mutex
+	// does not guard it.
 	sealed atomic.Pointer[time.Time]
 }
 
@@ -100,7 +103,8 @@ func (s *Subtask) Begin(first record.Identity) {
 	s.opts.Waker.Wake()
 }
 
-// Resume ends the pause of Options.Paused or record.Barrier.Settle. Any goroutine may call it.
+// Resume lets the subtask read its sources again. Reading pauses at the start if Options.Paused is
+// set, and after a trigger with record.Barrier.Settle. Any goroutine may call it.
 func (s *Subtask) Resume() {
 	s.pause.lasts.Store(false)
 	s.opts.Waker.Wake()
@@ -117,8 +121,8 @@ func (s *Subtask) Trigger(b record.Barrier) {
 	s.opts.Waker.Wake()
 }
 
-// Written reports that all writes of checkpoint n are acknowledged. Any goroutine may call it, and
-// calls may arrive out of order.
+// Written tells the subtask that all writes of checkpoint n are acknowledged. Any goroutine may
+// call it, and calls may arrive out of order.
 func (s *Subtask) Written(n record.CheckpointID) { s.reporter.noteWritten(n) }
 
 // Run processes until the final barrier has passed and its checkpoint is reported, ctx ends, or an error ends the
@@ -137,7 +141,9 @@ func (s *Subtask) Run(ctx context.Context) error {
 		saved <- err
 	}()
 	err := s.loop(ctx)
-	over := ctx.Err() != nil // an error that the cancel below provokes must not replace the real cause
+	// Note whether ctx had ended before the cancel below. That cancel can make the snapshot
+	// goroutine fail too, and its error must not replace the loop's.
+	over := ctx.Err() != nil
 	for _, cp := range s.open {
 		cp.stopPatience()
 	}
@@ -348,10 +354,11 @@ func (s *Subtask) read() (bool, error) {
 	return true, err
 }
 
-// urge requests an early checkpoint if a state has reached its soft limit, or if held tombstones
-// take much memory. At the dirty limit, the subtask would pause until the next interval. It sends
-// at most one request between two barriers. It sends none while a barrier is still passing the
-// chains, because that barrier may be enough.
+// urge requests an early checkpoint if a state has reached its soft limit, which lies below the
+// dirty limit, or if held tombstones take much memory. Without the request, the state could reach
+// the dirty limit, and the subtask would pause until the next regular checkpoint. It sends at most
+// one request between two barriers. It sends none while a barrier is still passing the chains,
+// because that barrier may be enough.
 func (s *Subtask) urge() {
 	passing := slices.ContainsFunc(s.open, func(cp *checkpoint) bool { return cp.left > 0 })
 	if s.urged || passing || !s.keyed.filling() && !s.tombstones.filling() {

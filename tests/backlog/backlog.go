@@ -26,10 +26,11 @@ type History struct {
 	Orders int
 	// Span is the time from the first order to the last one.
 	Span time.Duration
-	// Returning makes the ID of an order return after three hundredths of Span.
+	// Returning reuses the IDs of orders: each ID comes again after 3% of Span.
 	Returning bool
-	// Loaded gives all records the Kafka timestamp of the end. It leaves out the late payments, which
-	// would then match.
+	// Loaded gives all records the same Kafka timestamp, that of the end of the history, as if they
+	// had been loaded at once. It leaves out the late payments, because by that timestamp they
+	// would not be late, and would match their orders.
 	Loaded bool
 }
 
@@ -64,10 +65,11 @@ func (h History) payments(yield func(event) bool) {
 }
 
 // record encodes an event. The partition depends on the ID, so the orders of a shop are in all
-// partitions. The ID is long, because a job cannot leave it out of its state.
+// partitions. The ID is long in order to make the state large: a job can leave unused fields out of
+// its state, but needs the ID.
 //
-// In every third fiftieth of the history, the orders of the shops 0 to 4 go to the shops 50 to 54
-// instead. All ten thus have pauses, in which their totals can expire.
+// The history is divided into 50 periods. In every third one, the orders of the shops 0 to 4 go to
+// the shops 50 to 54 instead. All ten thus have pauses, in which their totals can expire.
 func (h History) record(e event, start time.Time) kafkatest.Record {
 	number, shop := e.order, e.order%shops
 	if h.Returning {

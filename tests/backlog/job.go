@@ -39,8 +39,9 @@ INSERT INTO totals SELECT shop, COUNT(*), SUM(cents) FROM $sales GROUP BY shop;
 // A shop's total restarts after a pause of a TTL, so last_lives keeps only the sales since the last
 // such pause.
 //
-// first_orders compares each order with the previous record of its ID, and not with the last one
-// that has passed. That is enough, because an order is repeated only once.
+// The job drops an order as a duplicate if it has kept one with the same ID within the TTL.
+// first_orders is simpler: it compares with the previous record of the ID, kept or not. That gives
+// the same result, because an order is repeated only once.
 const reference = `WITH orders AS (FROM read_json('$orders')), payments AS (FROM read_json('$payments')),
 first_orders AS (FROM orders QUALIFY ts - lag(ts, 1, 0) OVER (PARTITION BY id ORDER BY ts) >= $ttl),
 paid AS (SELECT o.shop, p.cents, greatest(o.ts, p.ts) AS ts
@@ -75,7 +76,8 @@ type Job struct {
 	name string
 }
 
-// NewJob writes a script and creates its topics. Without a watermark, Kafka timestamps count.
+// NewJob writes a script and creates its topics. If watermark is true, the job takes event time
+// from the field ts. Otherwise it uses PROCTIME(), and so the Kafka timestamps.
 func (b *Backlog) NewJob(t testing.TB, q Query, watermark bool) *Job {
 	t.Helper()
 	j := &Job{File: filepath.Join(t.TempDir(), "job.sql"), Records: b.orders.records, backlog: b}

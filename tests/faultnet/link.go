@@ -17,11 +17,11 @@ type link struct {
 	caller, called string
 	// frozen is closed when the link stops forwarding, and ended when its connections are closed.
 	frozen, ended chan struct{}
-	// freezing closes frozen, and once closes ended.
+	// freezing guards the closing of frozen, and the field once guards the closing of ended.
 	freezing, once sync.Once
 	mu             sync.Mutex
-	// ends has the caller's connection, and then that to the called instance, which is nil until
-	// joined.
+	// ends[0] is the caller's connection. ends[1] is the connection to the called instance, and is
+	// nil until the method joined sets it.
 	ends [2]net.Conn
 }
 

@@ -3,8 +3,9 @@
 // change that doubles the cost of a record.
 //
 // The cost is the CPU time of the process, including garbage collection. On a shared core, the same
-// work can take twice as long from one moment to the next. Each turn of the path is therefore
-// compared with the turn of the limit just before it, and the median of those ratios counts.
+// work can take twice as long from one moment to the next. The limit and the path therefore run
+// alternately. Each run of the path is compared with the run of the limit just before it, and the
+// median of those ratios counts.
 package guard
 
 import (

@@ -10,14 +10,15 @@ import (
 	"github.com/weirstream/weir/tests/virtual"
 )
 
-// FakeCluster is kfake, with its own means to inject faults.
+// FakeCluster is a cluster of kfake, the in-process Kafka of franz-go. The methods of the embedded
+// kfake.Cluster let a test inject faults.
 type FakeCluster struct {
 	*Endpoint
 	*kfake.Cluster
 }
 
 // Fake starts kfake within the process, with three nodes unless an option says otherwise; it ends with the test.
-// In virtual time, it listens on the test's network.
+// If the test runs in virtual time (package virtual), kfake listens on that test's in-memory network.
 func Fake(t testing.TB, opts ...kfake.Opt) *FakeCluster {
 	t.Helper()
 	n := virtual.NetworkOf(t)

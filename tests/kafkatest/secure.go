@@ -20,15 +20,16 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// SecureCluster is a private cluster that also has TLS and SASL listeners, and enforces ACLs. Its
-// plaintext listener stays open, with all permissions.
+// SecureCluster is a cluster for one test alone that also has TLS and SASL listeners, and enforces
+// ACLs. Its plaintext listener stays open, with all permissions.
 type SecureCluster struct {
 	*Cluster
 	// TLS, MutualTLS, Login and LoginTLS are bootstrap addresses: TLS alone, TLS with a client
 	// certificate required, SASL without TLS, and SASL over TLS. SASL mechanisms are PLAIN,
 	// SCRAM-SHA-256, SCRAM-SHA-512 and OAUTHBEARER.
 	TLS, MutualTLS, Login, LoginTLS []string
-	// CA is the PEM file of the authority of the brokers; OtherCA is one that did not sign them.
+	// CA is the PEM file of the authority that has signed the brokers' certificate. OtherCA is that
+	// of an unrelated authority.
 	CA, OtherCA string
 	// ClientCert and ClientKey are the PEM files of a client; its principal is User:CN=weir.
 	ClientCert, ClientKey string
@@ -109,15 +110,15 @@ func secureProperties(server, ca string) []string {
 	return lines
 }
 
-// javaQuote quotes a value for a JAAS line within a properties file: each of the two takes one
-// level of backslashes away.
+// javaQuote quotes a value for a JAAS line within a properties file. It escapes backslashes twice,
+// because the parser of the file and the JAAS parser each remove one level.
 func javaQuote(s string) string {
 	jaas := `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(s) + `"`
 	return strings.ReplaceAll(jaas, `\`, `\\`)
 }
 
-// scramUser gives a user the password with one SCRAM mechanism: 1 is SHA-256, 2 is SHA-512. A
-// request may name a user once.
+// scramUser gives a user the password with one SCRAM mechanism: 1 is SHA-256, 2 is SHA-512. Each
+// mechanism needs a call of its own, because Kafka refuses a request that names a user twice.
 func (s *SecureCluster) scramUser(name string, mechanism int8, h func() hash.Hash) {
 	s.t.Helper()
 	const iterations = 4096

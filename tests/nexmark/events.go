@@ -48,7 +48,8 @@ type Auction struct {
 	Extra       string `json:"extra"`
 }
 
-// Bid is a bid in cents. Its auction and its bidder may appear shortly after it.
+// Bid is a bid in cents. The events that create its auction and its bidder may come shortly after
+// the bid.
 type Bid struct {
 	Auction int64  `json:"auction"`
 	Bidder  int64  `json:"bidder"`
@@ -71,7 +72,8 @@ type Events struct {
 	Bids     []Bid
 	// Partitions is the number of partitions of each input topic.
 	Partitions int
-	// watermark is where every source ends. Later windows stay open.
+	// watermark is the watermark of every source at the end of the input. Windows that end later
+	// stay open.
 	watermark int64
 	// disorder is the greatest delay of a record within its partition, in milliseconds.
 	disorder int64

@@ -28,8 +28,9 @@ var block struct {
 	given int
 }
 
-// Free returns an address that no other test has. An address is reused only after the rest of the
-// block.
+// Free returns an address that no other test has. It takes the ports of this process's block in
+// turn, so it repeats an address only after all the others. A test in virtual time (package
+// virtual) gets an address of its simulated network instead.
 func Free(t testing.TB) string {
 	t.Helper()
 	if network, ok := virtual.NetworkOf(t).(*virtual.Network); ok {

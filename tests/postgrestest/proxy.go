@@ -43,8 +43,8 @@ func (d Database) Proxied() *Proxy { return d.proxy(readPostgres) }
 // Message is a request of a client.
 type Message struct {
 	Bytes []byte
-	// HasRows is true for a message with which the transaction has sent rows. MayStall is true for
-	// a message that StallCopy withholds.
+	// HasRows is true if the message shows that the transaction has sent rows, as the end of a COPY
+	// does. MayStall is true for a message that StallCopy withholds.
 	HasRows, IsCommit, MayStall bool
 }
 
@@ -76,7 +76,7 @@ func (d Database) proxy(read Protocol) *Proxy {
 	return p
 }
 
-// Arm makes a fault occur once. The result waits until it has.
+// Arm makes a fault occur once. Calling await blocks until the fault has occurred.
 func (p *Proxy) Arm(f Fault) (await func()) {
 	a := &armedFault{f, make(chan struct{})}
 	p.armed.Store(a)

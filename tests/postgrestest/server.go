@@ -35,8 +35,9 @@ func check(t testing.TB, err error) {
 	}
 }
 
-// Serve runs a script that ends with its standard input, so that it cannot outlive the test. It
-// returns that input and the standard output. The log is shown if the test fails.
+// Serve starts a script, which must exit when its standard input is closed, so that it cannot
+// outlive the test. Serve returns that input and the standard output. The script's standard error is
+// shown if the test fails.
 func Serve(t testing.TB, script string, args ...string) (io.Writer, *bufio.Reader) {
 	t.Helper()
 	var log bytes.Buffer
@@ -75,7 +76,7 @@ func Start(t testing.TB) *Server {
 	return s
 }
 
-// Crash ends the server without a checkpoint.
+// Crash stops PostgreSQL in immediate mode, so that its next start needs crash recovery.
 func (s *Server) Crash() { s.command("crash") }
 
 // Recover starts the server after Crash, and waits until it accepts connections.
@@ -88,7 +89,7 @@ func (s *Server) command(line string) {
 	check(s.t, err)
 }
 
-// Create returns an empty database with the name of a subtest.
+// Create returns a new, empty database that is named after the subtest t.
 func (s *Server) Create(t testing.TB) Database {
 	t.Helper()
 	d, name := Database{t: t, Port: s.Port, Name: s.Name}, strings.ReplaceAll(filepath.Base(t.Name()), "#", "_")
@@ -186,7 +187,7 @@ func (d Database) Script(statements string) []string {
 	return strings.FieldsFunc(out, func(r rune) bool { return r == '\n' })
 }
 
-// Backup runs pg_dump. The result drops the tables and restores them, in one transaction.
+// Backup runs pg_dump. Calling restore drops the tables and loads the dump, in one transaction.
 func (d Database) Backup() (restore func()) {
 	d.t.Helper()
 	dump := d.client("", "pg_dump", "--clean")

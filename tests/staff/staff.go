@@ -15,7 +15,8 @@ import (
 // cycle, as when two users swap their mail addresses and each update must wait for the other.
 type Shape string
 
-// The shapes. Only Strict can make a sink delete a row that returns.
+// The shapes. Only with Strict may a database sink have to break a cycle by deleting a row and
+// inserting it again.
 const (
 	// Ordered has NOT NULL columns. A mail address passes only to a user with a greater key.
 	Ordered Shape = "ordered"
@@ -164,8 +165,9 @@ func (h *History) Rows() (query string, want []string) {
 		"SELECT id, version, mail, coalesce(boss, ''), team FROM %s ORDER BY 1", h.shape.Teams(), h.shape.Users()), want
 }
 
-// Journal returns the statements that record each DELETE from some tables in the table journal, as
-// delete, and each update to a lower version as older. The tables have the columns id and version.
+// Journal returns the statements that create the table journal, and triggers that fill it. A DELETE
+// from one of the given tables adds the event 'delete', and an UPDATE to a lower version adds the
+// event 'older'. The tables must have the columns id and version.
 func Journal(isMySQL bool, tables ...string) string {
 	text := "CREATE TABLE journal (of_table varchar(20), id varchar(9), event varchar(9))"
 	if !isMySQL {

@@ -38,7 +38,8 @@ func newNetwork() *Network {
 	return &Network{shared: shared, sockets: map[io.Closer]struct{}{}}
 }
 
-// NewProcess returns another access to the network of a test in virtual time.
+// NewProcess returns the Network of a further simulated process, on the network of a test in
+// virtual time. Its Unplug closes only the sockets of that process.
 func NewProcess(t testing.TB) *Network {
 	t.Helper()
 	first, ok := NetworkOf(t).(*Network)

@@ -11,8 +11,8 @@ import (
 // Start is the time at which each test begins.
 var Start = time.Date(2026, time.January, 5, 0, 0, 0, 0, time.UTC)
 
-// oneAtATime keeps two tests from sharing a channel or a timer through a sync.Pool. The runtime
-// ends the process for that.
+// oneAtATime keeps two tests from sharing a channel or a timer through a sync.Pool. Each belongs to
+// the synctest bubble that has created it, and a use outside that bubble crashes the process.
 var oneAtATime sync.Mutex
 
 // Test calls test in virtual time, on the network that NetworkOf returns. No job may run on the
@@ -27,8 +27,8 @@ func Test(t *testing.T, test func(*testing.T)) {
 	emptyPools()
 	defer emptyPools()
 
-	// ended gets a value once the test and its cleanups are over. Only a panic after that is
-	// ignored.
+	// ended gets a value once the test and its cleanups are over. A panic before that point is a
+	// real failure, and must not be recovered.
 	ended := make(chan struct{}, 1)
 	defer func() {
 		if len(ended) > 0 {
@@ -61,8 +61,9 @@ func Subtest(t *testing.T, name string, test func(*testing.T)) {
 	t.Run(name, func(t *testing.T) { Test(t, test) })
 }
 
-// TestUnlessRace is Test for the tests that make race selects. Under the race detector, it runs
-// test on the wall clock. Each step of the virtual clock orders all goroutines, which hides races.
+// TestUnlessRace is Test for the tests that the target "make race" runs. Under the race detector,
+// it runs test on the wall clock, because each step of the virtual clock synchronizes all
+// goroutines, which would hide races.
 func TestUnlessRace(t *testing.T, test func(*testing.T)) {
 	t.Helper()
 	if raceDetector {

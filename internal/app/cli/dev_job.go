@@ -56,7 +56,7 @@ func runOnFiles(ctx context.Context, c *config.Config, o dev.Options, within tim
 	return result, nil
 }
 
-// deliverResults sends the results of the sinks that have the key deliver to their services, and
+// deliverResults sends the results of each sink with a "deliver" section to its service, and
 // returns a warning for each delivery that is stuck. Delivery reads a topic, so those results pass
 // through an embedded broker.
 func deliverResults(ctx context.Context, s sidecar.Settings, o dev.Options, results dev.Batch) ([]string, error) {

@@ -9,8 +9,10 @@ import (
 	"github.com/weirstream/weir/internal/broker/scan"
 )
 
-// This file tells weir dlq redrive which input a rebuild or a rollback has read again. Such a
-// replay may have processed the record of a dead letter, so a redrive could count it twice.
+// weir dlq redrive writes the records of dead letters back to the input topic. A rebuild, or a
+// rollback to an earlier state, makes the job read old input again, which is called a replay. A
+// replay may already have processed the record of a dead letter, so a redrive could count it twice.
+// This file finds out which input was replayed.
 
 // addReplays sets o.Replayed and o.Rebuilding from the checkpoint store. It only warns if that
 // fails, because a redrive must also work on a host that lacks the store.

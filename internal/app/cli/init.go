@@ -107,7 +107,8 @@ func checkInitFlags(cmd *cobra.Command, topic string) error {
 }
 
 // writeStarterTests writes the tests beside the pipeline file. Scripts rely on the standard output
-// and the exit status of weir init, so neither depends on the tests.
+// and the exit status of weir init. So the messages go to w, which is standard error, and a failure
+// to write the tests is only a warning.
 func writeStarterTests(w io.Writer, pipeline, tests string) {
 	file := strings.TrimSuffix(pipeline, filepath.Ext(pipeline)) + pipelinetest.Suffix
 	text := fmt.Appendf(nil,

@@ -30,7 +30,7 @@ func plannedExceptions(c *config.Config) []topology.Exception {
 // plannedNetExceptions lists the cases in which a transaction of a sink with net changes can hold
 // only a part of an update.
 func plannedNetExceptions(c *config.Config) []topology.Exception {
-	list := topology.NetExceptions(c.Graph, true)
+	list := topology.NetExceptions(c.Graph, true) // the second argument has no effect
 	if len(list) > 0 && c.Checkpoint.Guarantee == "at_least_once" {
 		list = append(list, topology.Exception{
 			Kind: "at_least_once", Path: "checkpoint.guarantee",
@@ -40,8 +40,9 @@ func plannedNetExceptions(c *config.Config) []topology.Exception {
 	return inWordsOfScript(c, list)
 }
 
-// plannedTransientRows lists the sinks that can write a row which the result has not had for any
-// prefix of the input.
+// plannedTransientRows lists the sinks that can write a transient row: one that the query would not
+// give for any prefix of the input. For example, a total over all shops may drop for a moment while
+// an order moves from one shop to another.
 func plannedTransientRows(c *config.Config) []topology.Exception {
 	return inWordsOfScript(c, topology.TransientRows(c.Graph))
 }

@@ -105,8 +105,9 @@ func (t *tailCommand) check(cmd *cobra.Command) error {
 		return t.checkOffset(cmd.Flags())
 	}
 	if t.printer.Limit > 0 && t.from == "" && !cmd.Flags().Changed("last") {
-		// With --count N alone, start N records before the end. From a later start, --follow would
-		// wait forever if the records have already arrived.
+		// With --count N and no start, begin N records before the end. The default of --last could
+		// skip some of N records that are already in the topic, and --follow would then wait forever
+		// to reach the count.
 		t.last = t.printer.Limit
 		if t.last > scan.MaxLast {
 			return fmt.Errorf("--count above %d needs a start, such as --from earliest", scan.MaxLast)
@@ -144,8 +145,8 @@ func (t *tailCommand) checkOffset(flags *pflag.FlagSet) error {
 	return nil
 }
 
-// run resolves the argument NAME to a topic with its formats, and prints the records. A signal is
-// the normal end of --follow, but an error if --count is not reached yet.
+// run resolves the argument NAME to a topic with its formats, and prints the records. An interrupt,
+// such as Ctrl-C, is the normal end of --follow, but an error if --count is not reached yet.
 func (t *tailCommand) run(cmd *cobra.Command, args []string) error {
 	if err := t.check(cmd); err != nil {
 		return usageError{err}
@@ -279,8 +280,8 @@ func (t *tailCommand) cursor(
 			return nil, err
 		}
 	}
-	// --follow removes the end of each selected partition. The other partitions keep their empty
-	// spans.
+	// With --follow, the span of each selected partition has no end offset. The other partitions keep
+	// their empty spans.
 	for p := range spans {
 		if t.follow && (!onePartition || p == int(t.partition)) {
 			spans[p].To = scan.Forever

@@ -51,7 +51,8 @@ func (f *File) create() (err error) {
 	return os.Remove(f.file.Name())
 }
 
-// Take returns the content. The last block of a File closes it.
+// Take returns the content of b. It closes the File if all other blocks have been taken already, so
+// no block can be added after that.
 func (b *Block) Take() ([]byte, error) {
 	content := make([]byte, b.size)
 	_, err := b.owner.file.ReadAt(content, b.offset)

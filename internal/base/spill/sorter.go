@@ -90,14 +90,16 @@ func (r *run) refill() error {
 	r.head, r.rest = nil, r.rest[1:]
 	for err == nil && len(content) > 0 {
 		var item Item
-		item.Key, content, _ = sized.Cut(content) // no other process can write the file
+		// Cut cannot fail: writeBlock wrote the content, and no other process can write the file.
+		item.Key, content, _ = sized.Cut(content)
 		item.Value, content, _ = sized.Cut(content)
 		r.head = append(r.head, item)
 	}
 	return err
 }
 
-// Drain passes all items to visit in order. They stay valid. The Sorter is unusable afterwards.
+// Drain passes all items to visit in the order of their keys. visit may keep an item's slices. The
+// Sorter is unusable afterwards.
 func (s *Sorter) Drain(visit func(Item) error) (err error) {
 	s.endRun()
 	var merging []*run

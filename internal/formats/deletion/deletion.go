@@ -5,8 +5,9 @@
 // tombstone back until the checkpoint, and drop it if the row returns. Hold tells which tombstones
 // wait.
 //
-// Some topics must announce a deletion at once. They get a provisional tombstone first, and a
-// second one if the row has not returned. Headers tell these apart from ordinary tombstones.
+// A topic that feeds a database must show a deletion at once, because the database may depend on
+// the order between different keys. Such a topic gets a provisional tombstone first, and a second
+// one if the row has not returned. Headers tell these apart from ordinary tombstones.
 package deletion
 
 import (
@@ -33,8 +34,8 @@ func IsFailed(r *record.Record) bool {
 	return slices.ContainsFunc(r.Headers, func(h record.Header) bool { return string(h.Value) == failedMark })
 }
 
-// These headers have the name of their topic as their value. Another job may copy such a header to a
-// tombstone in its own topic, where it must have no effect.
+// The value of these headers is the name of the topic that the tombstone was written to. Another job
+// may copy the header to a tombstone in its own topic. The name then differs, so the copy is ignored.
 const provisionalHeader, repeatedHeader = "weir.provisional", "weir.repeated"
 
 // Provisional returns a tombstone for a topic that will get another record of the same key: the
@@ -80,9 +81,9 @@ func marks(name, topic string) func(record.Header) bool {
 	return func(h record.Header) bool { return string(h.Key) == name && string(h.Value) == topic }
 }
 
-// Hold selects the tombstones of a topic that a sink holds back. They wait for a checkpoint barrier
-// that arrives after all results of the input before it. A later record of the same key cancels a
-// waiting tombstone.
+// Hold selects the tombstones of a topic that a sink holds back. They wait for the next settled
+// checkpoint: one whose barrier reaches the sink after all results of the input that it covers. A
+// later record of the same key cancels a waiting tombstone.
 type Hold uint8
 
 // The values of Hold, each of which includes the previous one.

@@ -12,7 +12,8 @@ type AsOf struct {
 	Checkpoint uint64
 	// Age grows while the instance learns of no newer results, as during an outage.
 	Age time.Duration
-	// Incomplete tells why the reply may lack an effect or a row. It is usually empty.
+	// Incomplete is usually empty. Otherwise it tells why the reply may lack rows, or may not yet
+	// reflect a record that the job has processed, for example because its window is still open.
 	Incomplete string
 }
 
@@ -30,8 +31,9 @@ func (s stamp) asOf() AsOf {
 	return AsOf{s.Checkpoint, time.Duration(s.AgeMillis) * time.Millisecond, s.Incomplete}
 }
 
-// latest remembers the highest checkpoint of a view's replies, so that no other instance answers
-// from an earlier one. The numbers start again in a new epoch.
+// latest remembers the highest checkpoint among the replies for a view. Later requests ask for at
+// least that checkpoint, so that a read never goes back in time when it reaches an instance that
+// lags. The numbers start again in a new epoch.
 type latest struct {
 	mu   sync.Mutex // guards seen
 	seen stamp

@@ -41,9 +41,10 @@ type Options struct {
 	URL string
 	// Token is the instance's http.read_token or http.token.
 	Token string
-	// HTTPClient replaces http.DefaultClient, for example to trust a private authority. It should
-	// have no Timeout, which would interrupt Follow. If it has a Transport, that chooses among the
-	// addresses of a name.
+	// HTTPClient replaces http.DefaultClient, for example to trust a private certificate authority.
+	// It should have no Timeout, which would interrupt Follow. If a host name has several IP
+	// addresses, this package tries the next one as soon as one is slow to connect. A client that has
+	// its own Transport dials in its own way instead.
 	HTTPClient *http.Client
 	// Logger gets a warning when Follow loses its connection. The default is slog.Default.
 	Logger *slog.Logger
@@ -102,7 +103,8 @@ type Column struct {
 	Name, Type string
 }
 
-// Describe lists the views of the job, and loads none.
+// Describe lists the views of the job. Unlike a read, it does not make the instance load a view's
+// rows.
 func (c *Client) Describe(ctx context.Context) ([]Description, error) {
 	var reply struct{ Views []Description }
 	err := c.call(ctx, request{}, &reply)
@@ -163,6 +165,7 @@ func (c *Client) open(ctx context.Context, r request, mediaType string) (io.Read
 		return nil, err
 	}
 	req.Header.Set("Accept", mediaType)
+	// Tell the server that this client repeats a failed request on another instance.
 	req.Header.Set(viewhttp.FailoverHeader, "1")
 	resp, err := c.http.Do(req)
 	if err != nil {

@@ -17,8 +17,8 @@ const (
 	defaultWait = 10 * time.Second
 	// connectLimit ends the wait for an address that is silent, such as that of a deleted pod.
 	connectLimit = 2 * time.Second
-	// A round tries each URL once. quickRounds is the most rounds if no instance has responded with
-	// 503. A repeat can help even then, because one URL can lead to several instances.
+	// A round tries each URL once. quickRounds limits the number of rounds while no instance has
+	// responded with 503. A repeat can help even then, because one URL can lead to several instances.
 	quickRounds = 5
 	// The pause between two rounds doubles from minRoundPause to maxRoundPause.
 	minRoundPause, maxRoundPause = 10 * time.Millisecond, 500 * time.Millisecond
@@ -39,7 +39,9 @@ func (c *Client) failOver(ctx context.Context, r request, send func(request) err
 			began := time.Now()
 			err = send(r)
 			refusal := refusalOf(err)
-			if !isTemporary(err) && refusal.Reason != "unknown_view" { // a roll may be adding the view
+			// During a rolling restart that adds a view, only some instances know it. So the reason
+			// unknown_view is also worth a try on the next instance.
+			if !isTemporary(err) && refusal.Reason != "unknown_view" {
 				return err
 			}
 
@@ -106,7 +108,9 @@ func (r request) waitUntil(deadline time.Time) {
 func withConnectLimit(parent context.Context) context.Context {
 	ctx, cancel := context.WithCancelCause(parent)
 	limit := time.AfterFunc(connectLimit, func() { cancel(errors.New("the connection attempt has timed out")) })
-	limit.Stop() // a custom transport may call no hook
+	// The timer runs only from GetConn to GotConn. A custom transport may call neither, and a timer
+	// that was already running would then cancel a healthy request.
+	limit.Stop()
 	return httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 		GetConn: func(string) { limit.Reset(connectLimit) },
 		GotConn: func(httptrace.GotConnInfo) { limit.Stop() },

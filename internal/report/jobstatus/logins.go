@@ -15,7 +15,8 @@ type RefusedLogin struct {
 	Error string `json:"error"`
 }
 
-// setRefusedLogins replaces the entries of one instance with those in its status. It copies
+// setRefusedLogins replaces the entries of s for the instance of.Instance with the ones that this
+// instance reports about itself in of. The entries for other instances stay as they are. It copies
 // s.RefusedLogins first, because other copies of the status may share the array.
 func (s *Status) setRefusedLogins(of *Status) {
 	isOwn := func(r RefusedLogin) bool { return r.Instance == of.Instance }
@@ -27,8 +28,8 @@ func (s *Status) setRefusedLogins(of *Status) {
 	}
 }
 
-// refusedLogin finds the longest run of refused logins. It ignores a short one, because a broker
-// that limits the rate of logins causes those at each of its restarts.
+// refusedLogin finds the longest run of refused logins. It ignores a short run, because a broker
+// that limits the rate of logins refuses some for a moment whenever it restarts.
 func refusedLogin(s *Status) *Diagnosis {
 	var longest RefusedLogin
 	for _, r := range s.RefusedLogins {

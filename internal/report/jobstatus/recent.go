@@ -17,7 +17,8 @@ const Recently = 5 * time.Minute
 type Recent struct {
 	// RunningSeconds is how long the attempt has been running, without its restore.
 	RunningSeconds float64 `json:"running_seconds"`
-	// Records counts the notices and the rejected rows of the last five minutes, over all attempts.
+	// Records counts the records that were late, dropped, rejected or otherwise noted (see Notice)
+	// in the last five minutes, over all attempts.
 	Records []RecordCount `json:"records,omitempty"`
 	// Stalls lists the operators whose watermarks have stopped following the input.
 	Stalls []Stall `json:"stalls,omitempty"`
@@ -30,8 +31,9 @@ type Recent struct {
 // RecordCount counts the records of one node that had the same fate.
 type RecordCount struct {
 	Node string `json:"node"`
-	// Cause is that of a Notice, or "rejected" for the rows that a destination has set aside. The
-	// cause "removed" counts the partitions whose Delivery is incomplete.
+	// Cause is a value of Notice.Cause, "rejected" or "removed". Rejected rows are those that a
+	// destination has set aside. With "removed", Count is a number of partitions: those from which
+	// Kafka has removed records before the sink delivered them.
 	Cause string `json:"cause"`
 	Count int64  `json:"count"`
 	// AgeSeconds is the time since the last of the records. It is absent if that is not known.
@@ -72,8 +74,8 @@ func RecordTotals(s *Status) (totals []RecordCount) {
 	return totals
 }
 
-// recentOf returns s.Recent. An earlier release does not tell when it counted a record, so all of
-// its records count as recent.
+// recentOf returns s.Recent. A status from an earlier release of Weir lacks that field, and has
+// only the totals of the attempt. All records in those totals then count as recent.
 func recentOf(s *Status) Recent {
 	if s.Recent == nil {
 		return Recent{Records: RecordTotals(s)}
@@ -81,7 +83,8 @@ func recentOf(s *Status) Recent {
 	return *s.Recent
 }
 
-// addRecent adds the recent records of another instance. It changes no memory that s shares.
+// addRecent adds the recent records of another instance. It changes no memory that s shares. If
+// s.Recent is nil, it stays nil, and recentOf falls back on the totals.
 func (s *Status) addRecent(of *Status) {
 	if s.Recent == nil {
 		return
@@ -136,7 +139,8 @@ func droppedRecords(s *Status) *Diagnosis {
 		return nil
 	}
 
-	// The order of the causes prefers late_dropped to late, which counts the same records.
+	// The causes late and late_dropped can count the same records. For equal counts, the name that
+	// sorts last wins, so the text is that of late_dropped.
 	most := slices.MaxFunc(drops, func(a, b RecordCount) int {
 		return cmp.Or(cmp.Compare(a.Count, b.Count), cmp.Compare(a.Cause, b.Cause), cmp.Compare(a.Node, b.Node))
 	})

@@ -86,8 +86,8 @@ func VerdictKinds() []VerdictKind {
 	return append(kinds, VerdictWarning, VerdictRetrying)
 }
 
-// VerdictOf returns the verdict of a completed status. It computes the verdict if the status is from
-// a release that has none.
+// VerdictOf returns the verdict of a completed status. A status from an earlier release of Weir has
+// no verdict, so VerdictOf computes one.
 func VerdictOf(s *Status) *Verdict {
 	if s.Verdict != nil {
 		return s.Verdict
@@ -116,9 +116,9 @@ func judge(s *Status) *Verdict {
 	return v
 }
 
-// findings returns all reasons why a job is not healthy, the most serious first. A job that is not
-// running gets only the checks that can explain a start which does not finish, and that of the
-// disks.
+// findings returns all reasons why a job is not healthy, the most serious first. For a job that is not
+// running, it checks only the free disk space, and the problems that can keep a start from
+// finishing.
 func findings(s *Status) (all []Finding) {
 	add := func(kind VerdictKind, d *Diagnosis) {
 		if d != nil {
@@ -154,8 +154,8 @@ func findings(s *Status) (all []Finding) {
 	return all
 }
 
-// hangingSinkSeconds is how long a sink may take no record. The default timeouts of the destinations
-// are shorter, so their errors come first.
+// hangingSinkSeconds is how long a record may wait for its destination before the sink counts as
+// blocked. The default timeouts of the destinations are shorter, so their errors are reported first.
 const hangingSinkSeconds = 120
 
 // blockedSink finds a sink whose delivery fails, or whose destination hangs without an error.
@@ -165,8 +165,9 @@ func blockedSink(s *Status) *Diagnosis {
 	}
 
 	for _, d := range s.Deliveries {
-		// Every request to a database has a timeout, and an added partition waits there on purpose
-		// until the backlog of the older ones is written.
+		// A database sink is exempt. Each of its requests has a timeout, so it cannot hang without an
+		// error. It may also wait on purpose: after a partition is added to the topic, the new
+		// partition waits until the backlog of the older ones is written.
 		if d.WaitSeconds >= hangingSinkSeconds && destinationNouns[d.Destination] != "database" {
 			text := fmt.Sprintf("Sink %s has delivered nothing of partition %d for %v, and is %d offsets behind.",
 				d.Sink, d.Partition, rounded(d.WaitSeconds), d.Lag)
@@ -179,10 +180,10 @@ func blockedSink(s *Status) *Diagnosis {
 const (
 	// A commit is overdue after commitIntervals checkpoint intervals plus commitGraceSeconds.
 	commitIntervals, commitGraceSeconds = 3, 30
-	// failureLoop is the number of recent failures from which they are a finding.
+	// failureLoop is the smallest number of recently failed attempts that is reported.
 	failureLoop = 3
-	// failureWindow is the time in which the failures of a job that commits in between are counted. It
-	// is that of the alert WeirAttemptsFailing.
+	// failureWindow is the period over which operationWarnings counts failed attempts, even if the job
+	// has committed between them. The alert WeirAttemptsFailing uses the same period.
 	failureWindow = 15 * time.Minute
 )
 

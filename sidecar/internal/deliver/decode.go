@@ -75,6 +75,7 @@ func (d *decoder) decode(ctx context.Context, b destination.Batch) (destination.
 		}
 		out.Records, size = append(out.Records, r), size+len(r.Key)+len(r.Value)
 	}
+	// If the size limit has cut the batch, end it with a complete Kafka transaction where possible.
 	out.Records = out.Records[:b.Whole(len(out.Records))]
 	out.Next = b.After(len(out.Records))
 	return out, nil

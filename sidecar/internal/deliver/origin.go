@@ -8,8 +8,9 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 )
 
-// tellOrigin tells a destination which Kafka cluster the topic is in, if it wants to know. Clusters
-// can share an ID, so it also passes the ID of the ledger topic.
+// tellOrigin tells a destination.OriginAware which Kafka cluster the topic is in. Such a
+// destination uses that to tell apart topics of the same name in different clusters. Clusters that
+// start from one image can share an ID, so it also passes the ID of the job's ledger topic.
 func (r *reader) tellOrigin(ctx context.Context, cluster *kafka.Cluster) error {
 	aware, ok := r.to.(destination.OriginAware)
 	if !ok {

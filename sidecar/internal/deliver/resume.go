@@ -26,8 +26,8 @@ func unknownCursors(sink *topology.SinkNode, partitions int) (cursors []record.P
 }
 
 // resume takes the cursors from a destination that stores them. If a cursor belongs to an earlier
-// topic of the same name, the partition halts. With --accept-loss it starts at its beginning
-// instead.
+// topic of the same name, delivery from that partition halts. With --accept-loss, delivery starts
+// at the beginning of the partition instead.
 func (r *reader) resume(ctx context.Context, cluster *kafka.Cluster) error {
 	if _, stores := r.partitions[0].writer.(destination.Resumer); !stores {
 		return nil
@@ -67,8 +67,8 @@ func (r *reader) resume(ctx context.Context, cluster *kafka.Cluster) error {
 	return nil
 }
 
-// firstPositions returns the beginning of each partition. It also updates the end offsets, because
-// nothing else measures the lag until the destination responds.
+// firstPositions returns the beginning of each partition. It also refreshes the end offsets from
+// which the status computes the lag, because nothing else does so until the destination responds.
 func (r *reader) firstPositions(ctx context.Context, cluster *kafka.Cluster) (map[int32]record.Position, error) {
 	ctx, cancel := r.starting(ctx)
 	defer cancel()
@@ -88,8 +88,9 @@ func (r *reader) firstPositions(ctx context.Context, cluster *kafka.Cluster) (ma
 	return firsts, err
 }
 
-// highWatermarks returns the end of each partition, including those of other instances. A last
-// stable offset would leave out the committed records behind another producer's open transaction.
+// highWatermarks returns the high watermark of each partition, including those that other instances
+// deliver, as Resumer.Resume requires. It does not use the last stable offset, which would leave
+// out the committed records behind another producer's open transaction.
 func (r *reader) highWatermarks(ctx context.Context, cluster *kafka.Cluster) (ends []int64, err error) {
 	ctx, cancel := r.starting(ctx)
 	defer cancel()

@@ -18,15 +18,17 @@
 // # Value-location index
 //
 // An in-memory index maps the hash of a key to the location of its newest value (index.go). The
-// index takes precedence over the database. A lookup that hits it costs one read, and Pebble can
-// ingest the SSTables of many checkpoints together. After a restart the index is empty, and package
-// lsm rebuilds it from the database (rebuild.go).
+// index takes precedence over the database. A lookup that hits it costs one read. The index also
+// finds the keys of pending SSTables, so those can wait, and Pebble can ingest the SSTables of many
+// checkpoints together. After a restart the index is empty, and package lsm rebuilds it from the
+// database (rebuild.go).
 //
 // # Garbage collection
 //
-// A value is dead once its key has a newer one. Looking up the samples of a file estimates its live
-// share. When the files take too much space, the next SSTable rewrites the live values of the
-// emptiest files, and those files are deleted (gc.go).
+// A value is live until its key has a newer one. The live share of a file is the fraction of its
+// values that are live, and is estimated by looking up its samples. When the files take too much
+// space, the live values of the files with the lowest share are written again with the next
+// SSTable, and those files are deleted (gc.go).
 //
 // # Concurrency
 //

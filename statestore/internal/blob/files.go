@@ -17,12 +17,12 @@ import (
 	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
-// SeparateFrom is the size from which a value goes into a blob file. A smaller value costs
-// compactions less than a second read costs each lookup.
+// SeparateFrom is the size from which a value goes into a blob file. A smaller value stays in
+// Pebble, because copying it in compactions is cheaper than a second read at each lookup.
 const SeparateFrom = 256
 
-// FilesPerSSTable times the maximum number of ingested SSTables is the number of blob files above
-// which the smallest ones are combined.
+// FilesPerSSTable limits the number of blob files. A database may have this many for each SSTable
+// that its SSTableLimit allows. If it has more, garbage collection combines the smallest ones.
 const FilesPerSSTable = 3
 
 // Files is the blob files of one database, and their index.
@@ -37,7 +37,8 @@ type Files struct {
 	// that it refers to are read. It keeps those files and the index from being dropped. It guards
 	// epoch, files and handles.
 	Readers sync.RWMutex
-	// epoch counts the calls of ClearIndex.
+	// epoch counts the calls of ClearIndex. Restore uses it to reject locations that were read
+	// before the index was last cleared, because those may be stale.
 	epoch int
 	files map[uint64]*File
 	// handles has the files by their handle, the small number under which the index knows them.
@@ -107,8 +108,9 @@ func (v *Files) add(number uint64) (*File, error) {
 	return f, nil
 }
 
-// ClearIndex empties the index. The database must have ingested all SSTables. ClearIndex waits for
-// the lookups that began before that, which do not see those SSTables.
+// ClearIndex empties the index. The database must have ingested all pending SSTables, because until
+// then only the index can find their keys. A lookup that began before the ingestion does not see
+// those SSTables and still needs the index, so ClearIndex waits for running lookups.
 func (v *Files) ClearIndex() {
 	v.Readers.Lock()
 	defer v.Readers.Unlock()
@@ -170,7 +172,8 @@ func (v *Files) LinkTo(dir string) error {
 // Last returns the highest file number so far.
 func (v *Files) Last() uint64 { return v.last }
 
-// Rollback deletes the files with a number above last, and their links in the directory linked.
+// Rollback undoes a failed write. last is the result of Last from before that write. Rollback
+// deletes the files with a higher number, and their hard links in the directory linked.
 func (v *Files) Rollback(last uint64, linked string) error {
 	written := v.sorted(func(_, _ *File) int { return 0 })
 	written = slices.DeleteFunc(written, func(f *File) bool { return f.number <= last })

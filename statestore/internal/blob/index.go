@@ -13,8 +13,8 @@ import (
 )
 
 // The database tells where in a blob file the value of a key lies, so reading it takes two lookups.
-// This file keeps those locations in memory too, which saves the first. It also lets the database
-// ingest the SSTables with such keys later; until then, they are pending.
+// This file keeps those locations in memory too, which saves the first. A key in this index can be
+// read without the database, so its SSTable may stay pending, and be ingested later with others.
 
 // index maps keys to the locations of their values. It has every key that was written since the
 // database last ingested its pending SSTables, and older keys too. It takes precedence over the
@@ -50,7 +50,7 @@ const (
 	deleted = locationMask
 
 	// A location packs the file's handle (10 bits), the offset in units of recordAlign (32 bits)
-	// and the size class (6 bits).
+	// and the size class (6 bits), which is the record's size rounded up; see classOf.
 	fileBits, classBits = 10, 6
 	fileShift           = locationBits - fileBits
 )
@@ -66,7 +66,8 @@ func (v *Files) Moved(key []byte, r Reference) Move {
 // Deleted returns the index update for a deleted key.
 func (v *Files) Deleted(key []byte) Move { return v.index.moveOf(key, deleted) }
 
-// UpdateIndex applies moves into file, which must be Indexable, or nil if all moves are deletions.
+// UpdateIndex applies moves to the index. file is the blob file to which their values were written,
+// and must be Indexable. It is nil if all moves are deletions.
 func (v *Files) UpdateIndex(moves []Move, file *File) { v.index.set(moves, file) }
 
 // IndexBytes returns the memory of the index. Any goroutine may call it.
@@ -201,8 +202,8 @@ func (p *index) findIn(s *indexShard, keys []multiget.Key, slots []Slot) {
 	}
 }
 
-// set applies moves into file, which is nil if all are deletions. It locks a shard once for each
-// run of moves in the same key group.
+// set implements Files.UpdateIndex. It locks a shard once for each run of moves in the same key
+// group.
 func (p *index) set(moves []Move, file *File) {
 	in := uint64(0) // the bits of a location that name the file
 	if file != nil {
@@ -231,7 +232,8 @@ func (p *index) set(moves []Move, file *File) {
 	}
 }
 
-// add inserts older locations. It keeps the location of a key that the index already has.
+// add inserts the locations that a rebuild of the index has read from the database. If the index
+// already has a key, its location may be newer than that in the database, so add keeps it.
 func (p *index) add(group record.KeyGroup, slots []Slot) {
 	s := &p.shards[group]
 	s.Lock()

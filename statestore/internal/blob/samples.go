@@ -10,8 +10,10 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 )
 
-// The live share of a file is not tracked. It is estimated by looking up a sample of its records,
-// which is cheap and also works right after a restart or a rescale.
+// A record in a blob file is live while it is the newest value of its key. Garbage collection needs
+// the live share of each file: the fraction of its records that are live. Writes do not track that
+// share. It is estimated by looking up a sample of the records, which is cheap and also works right
+// after a restart or a rescale.
 
 // valueSamples is the approximate number of records in a file's sample.
 const valueSamples = 128
@@ -86,7 +88,7 @@ func (v *Files) estimateSome(db Database) error {
 const fewSamples, clearlyLive = 16, 0.8
 
 // estimate updates the live share of f from its samples. entries is an iterator over the database.
-// A file that was below clearlyLive at its last estimate gets all samples looked up at once.
+// If f was below clearlyLive at its last estimate, it skips the small sample and looks up all.
 func (v *Files) estimate(f *File, entries *pebble.Iterator) error {
 	offsets, _, err := v.samples(f)
 	if err != nil {

@@ -1,6 +1,6 @@
-// Command counters is Weir with a keyed count as a Go function. "counters serve ADDRESS" is the same
-// count as a service, and the Python files have it with the SDK and with Quix Streams. TestCalls in
-// tests/bench runs them.
+// Command counters is Weir with a keyed count as a Go function. "counters serve ADDRESS" runs the
+// same count as an HTTP service. with_sdk.py implements that count with Weir's Python SDK, and
+// with_quix.py with Quix Streams. TestCalls in tests/bench runs them.
 package main
 
 import (

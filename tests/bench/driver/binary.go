@@ -35,7 +35,7 @@ func KindOf(name string) string {
 func Profiling() bool { return os.Getenv("BENCH_PERF") != "" }
 
 // Build returns the binary of a system such as weir, weir@d4beb77 or weir@/usr/bin/weir. It compiles
-// with the configuration of the environment. Package history keeps the binaries of commits.
+// with the Go settings of the caller's environment. Package history caches the binaries of commits.
 func Build(t *testing.T, system string) *Binary {
 	b := &Binary{name: strings.ReplaceAll(system, "/", "_"), source: testrun.File(".")}
 	b.path = filepath.Join(t.TempDir(), "weir")
@@ -61,7 +61,7 @@ func Build(t *testing.T, system string) *Binary {
 
 // buildCommit builds a git revision from an extracted copy of its source, and points b at both.
 func (b *Binary) buildCommit(t *testing.T, revision string) {
-	// A branch can move, so the cache needs the name of the commit.
+	// Package history caches by revision, and a branch can move. So resolve it to a commit hash.
 	commit := strings.TrimSpace(string(run(t, "git", "-C", b.source, "rev-parse", "--short=7", revision+"^{commit}")))
 	must(t, history.Extract(b.source, commit, history.Source(commit)))
 	b.source = history.Source(commit)

@@ -18,8 +18,8 @@ type Counts struct {
 	Steps float64 `json:"steps_per_event,omitempty"`
 	// Accesses are the look-ups of keys in the state, for each event.
 	Accesses float64 `json:"state_accesses_per_event,omitempty"`
-	// TablesMB is the size of the state in memory. A checkpoint of the same state can take half of
-	// that or all of it, because compression has a budget by the clock.
+	// TablesMB is the size of the state in memory. The size of a checkpoint is no such figure: it
+	// ranges from half of that to all of it, because Weir limits how much it compresses per second.
 	TablesMB float64 `json:"tables_mb,omitempty"`
 }
 
@@ -60,9 +60,9 @@ func addMetrics(t *testing.T, address string, sums map[string]float64) {
 	must(t, lines.Err())
 }
 
-// CountsTable returns the Counts of the pairs in Markdown. other is the title of the other system.
-// Flink reports no Counts, so the size of its checkpoint, which is not compressed, stands in for
-// the size of its state.
+// CountsTable returns a Markdown table that compares the Counts of Weir and of another system, with
+// a row for each query. other is the title of that system. Flink reports no Counts, so the size of
+// its checkpoint, which is not compressed, stands in for the size of its state.
 func CountsTable(other string, pairs []Pair) string {
 	if len(pairs) == 0 {
 		return ""

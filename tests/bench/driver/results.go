@@ -27,7 +27,8 @@ type Result struct {
 	CheckpointMB float64 `json:"checkpoint_mb"`
 	// Only Measure sets Counts.
 	Counts
-	// Only MeasureSteady sets the memory at the end, and the bytes that go to the checkpoint store.
+	// FinalMB is the memory at the end, and WrittenBytes the bytes per event that go to the
+	// checkpoint store. Only MeasureSteady sets them.
 	FinalMB      float64 `json:"final_mb,omitempty"`
 	WrittenBytes float64 `json:"written_bytes_per_event,omitempty"`
 	// Rows is a digest of the output, for a benchmark that compares the systems with each other.
@@ -60,8 +61,9 @@ func LoadResults(t *testing.T, name string) *Results {
 	return all
 }
 
-// TakeTurns measures a query on each system, as often as RUNS says. It stores the median run of each.
-// The speed of a virtual machine drifts within minutes, so the runs that are compared follow each other.
+// TakeTurns measures a query on each system, as often as RUNS says, and stores the median run of
+// each. The speed of a virtual machine drifts within minutes. The systems therefore alternate, so
+// that the runs that are compared are close in time.
 func (all *Results) TakeTurns(
 	t *testing.T, query string, systems []string, measure func(t *testing.T, system string) Result,
 ) {

@@ -47,7 +47,8 @@ func ReadSetup(t *testing.T) Setup {
 	return s
 }
 
-// systemCores returns the cores of the system under test. A second one is shared with the broker.
+// systemCores returns the cores of the system under test. With CORES=2, it shares the second core
+// with the broker.
 func (s Setup) systemCores() string {
 	if s.cores == 2 {
 		return proc.AllCores
@@ -55,7 +56,8 @@ func (s Setup) systemCores() string {
 	return proc.SystemCore
 }
 
-// Suffix ends the name of the result files. It omits Events, and the variables that have their default.
+// Suffix returns the end of the names of the result files, such as -p2-cores2. It omits Events, and
+// the variables that have their default.
 func (s Setup) Suffix() (name string) {
 	if ms := s.Interval.Milliseconds(); ms != defaultIntervalMS {
 		name += fmt.Sprint("-interval", ms)

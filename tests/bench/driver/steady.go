@@ -68,7 +68,8 @@ func (r *Rig) send(t *testing.T, j job, traffic Traffic, span time.Duration) (se
 		for due := int(elapsed.Seconds() * float64(traffic.Rate)); sent < due; sent++ {
 			client.Produce(t.Context(), kafkaRecord(traffic.Next()), outcome.Promise())
 		}
-		// The meter must be called often, or it misses files that are soon deleted.
+		// j.written measures the bytes written to the checkpoint store by looking at its files. It
+		// must be called often, or it misses files that are soon deleted.
 		j.written()
 		time.Sleep(time.Until(began.Add(elapsed)))
 	}

@@ -18,6 +18,7 @@ type bench struct {
 	*built
 	*broker
 	gate
+	// outlook estimates the remaining time for progress messages.
 	outlook
 	// dir holds the files of the runs, and is deleted at the end.
 	dir string
@@ -38,7 +39,7 @@ type task struct {
 	cells []cell
 }
 
-// all measures workloads, one after the other.
+// all measures the chosen workloads, one after the other.
 func (b *bench) all(ctx context.Context, chosen []workload) error {
 	var tasks []task
 	for _, w := range chosen {
@@ -77,9 +78,9 @@ func (b *bench) task(ctx context.Context, w workload) (t task, err error) {
 	return t, nil
 }
 
-// missing returns a cell for each run of w that is still to be made, in the order of the runs. Each
-// result in had stands for one run of its system and interval. Systems that -systems does not
-// select are left out.
+// missing returns a cell for each run of w that is still to be made, in the order of the runs. The
+// parameter had has the earlier results, each of which saves one run of its system and interval.
+// Systems that -systems does not select are left out.
 func (o options) missing(w workload, had []result) (all []cell) {
 	type run struct {
 		system   string

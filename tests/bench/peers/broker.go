@@ -28,8 +28,8 @@ type broker struct {
 	client *kgo.Client
 	// data has a directory for each partition.
 	data string
-	// guard is a process that wipes the broker when guardInput closes, at the latest when this
-	// process exits.
+	// guard is a process that stops the broker and deletes its data when guardInput closes. That
+	// happens at the latest when this process exits, so a crash leaves no broker behind.
 	guard      *exec.Cmd
 	guardInput io.Closer
 	// partitions maps each topic to its partition count.
@@ -46,9 +46,10 @@ func (b *broker) width(topic string) int {
 // Otherwise the pauses would set every system's 99th percentile.
 //
 // The young generation has a fixed size. On one core a collection exceeds the 20 ms goal of Kafka's
-// start script, so G1 would shrink that generation and collect ten times as often. There is one GC
-// thread, because the broker is pinned to a core after it starts. The whole heap is touched at the
-// start, because a virtual machine must get each new page from its host.
+// start script, so G1 would shrink that generation and collect ten times as often. The JVM would
+// choose its number of GC threads for all cores, because the broker is pinned to one core only
+// after it starts, so that number is set to one. The whole heap is touched at the start, because
+// the first use of a page is slow in a virtual machine, which must get it from its host.
 const brokerJava = "-Xms" + brokerHeap +
 	" -Xmn512m -XX:-UseSerialGC -XX:+UseG1GC -XX:ParallelGCThreads=1 -XX:+AlwaysPreTouch"
 

@@ -13,12 +13,14 @@
 // # The parts
 //
 // A workload has systems and commit intervals. Each combination is a cell, and each run of a cell
-// gives a result (bench.go). With preloaded input, the harness samples the committed output and the
-// CPU time (watch.go). With paced input, it measures latency (stream.go, latency.go). The steps of
-// a scaling workload vary one parameter, and only Weir runs them. An oracle checks the output of
-// every run (oracle.go). Results are JSON lines (result.go), from which tables and plots are made.
+// gives a result (bench.go). If the input is written before the run, the harness samples the
+// committed output and the CPU time (watch.go). With paced input, it measures latency (stream.go,
+// latency.go). A scaling workload runs only Weir, with several values of one parameter, which are
+// called its steps. An oracle checks the output of every run (oracle.go). Results are JSON lines
+// (result.go), from which tables and plots are made.
 //
-// To add a system, write a program that copies or counts, and extend built.command (system.go).
+// To add a system, write a program for it that copies a topic or counts records by key, and extend
+// built.command (system.go).
 //
 // # Terms
 //

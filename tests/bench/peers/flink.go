@@ -17,15 +17,15 @@ var flinkRecovery = []string{
 	"flink.execution.state-recovery.from-local=true",
 }
 
-// clusterHeap is the heap size of each process in a Flink cluster, which does only part of the
-// work.
+// clusterHeap is the heap size of each process in a Flink cluster. It is below usualHeap, because
+// each process does only part of the work.
 const clusterHeap = "512m"
 
 // managed reports whether the instances are Flink's task managers. Their job manager is one more
 // process, the last one, and is not killed.
 func (s system) managed() bool { return s.program == runsFlink && s.instances > 1 }
 
-// processes returns the number of processes in a kill workload.
+// processes returns the number of processes to start for a workload that kills one of them.
 func (s system) processes() int {
 	if s.managed() {
 		return s.instances + 1
@@ -47,7 +47,7 @@ func (j job) role() []string {
 // worker is the name of a task manager.
 func (j job) worker() string { return fmt.Sprint("worker-", j.instance) }
 
-// flinkJob asks Flink for the path of its one job.
+// flinkJob returns the path of the only job in Flink's REST API, /jobs/ID.
 func (j job) flinkJob(ctx context.Context) (string, error) {
 	var all struct{ Jobs []struct{ ID string } }
 	if err := j.getJSON(ctx, "/jobs", &all); err != nil {

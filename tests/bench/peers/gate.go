@@ -45,8 +45,8 @@ func (g *gate) enter(ctx context.Context) error {
 	return nil
 }
 
-// leave is called after a run, and releases the lock if it has been held for stay. The exit of the
-// process also releases it.
+// leave is called after a run. It releases the lock if at least the duration stay has passed since
+// it was acquired. The exit of the process also releases it.
 func (g *gate) leave() {
 	if g.held == nil || time.Since(g.since) < stay {
 		return

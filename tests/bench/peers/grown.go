@@ -35,8 +35,8 @@ func (c cell) ahead() int64 { return 400_000 * int64(1+c.interval/(5*time.Second
 
 // grown builds the state of a cell, and then measures the cost of updating it.
 func (b *bench) grown(ctx context.Context, c cell, j job, r *result) error {
-	// The broker retains little more than the backlog. The whole input would push the state out of
-	// the page cache, which a job does not usually share with a broker.
+	// The broker retains little more than the backlog. It shares this machine's page cache with the
+	// system, unlike in production, and the whole input would push the system's state out of it.
 	kept := 3 * c.ahead() * largeBytes / int64(c.partitions())
 	if err := b.create(ctx, j.in, c.partitions(), fmt.Sprint("retention.bytes=", kept), "segment.bytes=16777216",
 		"file.delete.delay.ms=1000"); err != nil {
@@ -100,8 +100,8 @@ func (g *growth) send(ctx context.Context) (err error) {
 	defer ticks.Stop()
 	for end := time.Now().Add(g.changes()); g.written < g.cell.records && time.Now().Before(end); {
 		<-ticks.C
-		// Results appear once per interval. The input pauses if the system lags by some seconds
-		// more.
+		// Results appear only once per commit interval, so some lag is normal. The input pauses if
+		// the system is behind by more than two intervals and three seconds of updates.
 		behind := each * steps * int64(3+2*g.interval/time.Second)
 		if err := g.caughtUp(ctx, behind); err != nil {
 			return err
@@ -109,7 +109,9 @@ func (g *growth) send(ctx context.Context) (err error) {
 		g.write(ctx, min(each, g.cell.records-g.written))
 	}
 	g.to, err = g.checkpoints(ctx, g.program)
-	g.over.Store(g.written < g.cell.records) // the system lags, and the rest would show nothing new
+	// If the time has run out before all records were sent, tell the watcher not to wait for the
+	// rest. The system is lagging, and more input would show nothing new.
+	g.over.Store(g.written < g.cell.records)
 	return errors.Join(err, g.client.Flush(ctx))
 }
 

@@ -20,8 +20,9 @@ type input struct {
 
 func newInput(w workload) *input {
 	in := &input{keys: newDraw(w)}
+	// Only the workloads that keep the last value of each key have large values.
 	if w.work == keeping {
-		const enough = 1 << 20 // more than a block of any store
+		const enough = 1 << 20 // more than any store compresses as one block, so values rarely overlap there
 		for range enough {
 			in.noise = append(in.noise, ' '+byte(in.cuts.random()%95)) // printable, so that all systems accept it
 		}

@@ -25,8 +25,9 @@ type outage struct {
 type killing struct {
 	// usual is the highest latency of a healthy system.
 	usual time.Duration
-	// after is the delay from a result to the kill. Results appear just after a commit, when a kill
-	// would leave the least work to repeat.
+	// after is the delay from a result to the kill. Results appear just after a commit. Without the
+	// delay, the kill would leave the least possible work to repeat, and the outage would look too
+	// short.
 	after time.Duration
 	// aim chooses the victim. It is separate from kill, so that its duration is not part of the
 	// outage.
@@ -105,7 +106,8 @@ func (m *members) join(ctx context.Context, j job) error {
 	return nil
 }
 
-// aim chooses the victim by its role, where instances have roles. Otherwise it is the first one.
+// aim sets m.victim. In a Flink cluster that is a task manager that has work. In a Weir cluster it
+// is the coordinator, or a follower if the cell asks for one. Otherwise it stays the first process.
 func (m *members) aim(ctx context.Context) error {
 	if m.managed() {
 		return m.aimAtWorker(ctx)
@@ -160,8 +162,8 @@ func (b *bench) killed(ctx context.Context, c cell, j job, r *result) error {
 		return err
 	}
 	if c.managed() {
-		// Four JVMs on one core compile for so long that the usual input may end before results are
-		// steady.
+		// A Flink cluster runs four JVMs on one core. Their JIT compilers are busy for so long that
+		// the usual input may end before results are steady.
 		c.records *= 2
 	}
 	m := &members{bench: b, cell: c}

@@ -12,7 +12,8 @@ import (
 const (
 	// pace is the default input rate in records per second. The sender does not wait for results.
 	pace = 20_000
-	// shortest is the minimum number of records, because a JVM starts slowly.
+	// shortest is the fewest records to which -scale may reduce a paced workload, because a JVM
+	// starts slowly.
 	shortest = 15 * pace
 )
 

@@ -122,7 +122,8 @@ func durations(list string) (all []time.Duration, err error) {
 	return all, nil
 }
 
-// redrawn publishes results that were measured before.
+// redrawn writes the tables and plots of the workloads from their stored results, and measures
+// nothing. It skips a workload without results.
 func (o options) redrawn(all []workload) error {
 	for _, w := range all {
 		r, err := readReport(o.out, w.id)

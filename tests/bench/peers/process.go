@@ -17,7 +17,7 @@ import (
 	"github.com/weirstream/weir/internal/base/sleep"
 )
 
-// process is a system that runs.
+// process is a running process of a measured system, such as Weir or Flink.
 type process struct {
 	cmd   *exec.Cmd
 	began time.Time
@@ -25,7 +25,7 @@ type process struct {
 	said strings.Builder
 }
 
-// start runs a system on its core.
+// start runs the system of c, pinned to the CPU core proc.SystemCore.
 func (b *bench) start(ctx context.Context, c cell, j job) (*process, error) {
 	args, err := b.command(c, j)
 	if err != nil {

@@ -22,7 +22,7 @@ type session struct {
 	Began    time.Time `json:"began"`
 	Machine  string    `json:"machine"`
 	Versions []string  `json:"versions"`
-	// Installed is in megabytes, by system.
+	// Installed is the size of each system's installed files, in megabytes.
 	Installed map[string]float64 `json:"installed_mb,omitempty"`
 }
 
@@ -42,9 +42,9 @@ type result struct {
 	// committed record.
 	PeakMB      float64 `json:"peak_mb,omitempty"`
 	FirstCommit float64 `json:"first_commit_s,omitempty"`
-	// Checkpoint is the mean checkpoint duration in seconds, as the system reports it. Weir's ends
-	// with the commit, and Flink's when all subtasks have acknowledged. Acknowledged uses Flink's
-	// definition for both.
+	// Checkpoint is the mean checkpoint duration in seconds, as the system reports it. Weir
+	// measures until the commit, and Flink until all subtasks have acknowledged. Acknowledged uses
+	// Flink's definition for both.
 	Checkpoint   float64 `json:"checkpoint_s,omitempty"`
 	Acknowledged float64 `json:"acknowledged_s,omitempty"`
 	// Stolen is how many cores the host of a virtual machine took away during the run.
@@ -80,8 +80,8 @@ func before(dir string, s session) (session, []result, error) {
 	return r.session, r.results, nil
 }
 
-// add appends a result and rewrites the file. The file of an earlier session stays until the first
-// call.
+// add appends a result and rewrites the file. Nothing else writes the file, so the results of an
+// earlier session are not lost until the new session has a result.
 func (r *report) add(one result) error {
 	r.results = append(r.results, one)
 	var text bytes.Buffer

@@ -18,11 +18,12 @@ type stream struct {
 	workload
 	// begin is when pacing has started. The schedule of the records counts from it.
 	begin time.Time
-	// timed is the sampling factor: one key in timed has its latency measured. That gives about as
-	// many samples as the default pace would.
+	// timed is the sampling factor: latency is measured only for keys that are multiples of it. At
+	// any rate, that gives about as many samples as all keys give at the default rate (pace).
 	timed uint64
-	// numbers maps a key's count to the number of the record that caused it. It has no pointers,
-	// which the garbage collector would scan on the broker's core.
+	// numbers is for workloads that count, whose results have only a key and its count so far. It
+	// maps such a result to the number of the input record that caused it. The map has no pointers,
+	// because the garbage collector would scan those on the core that also runs the broker.
 	numbers map[keyCount]int64
 	// late is the sender's longest delay after the warm-up. It may be read after flow returns.
 	late time.Duration
@@ -54,9 +55,9 @@ func newStream(w workload, each func(partition int32, due, now time.Time)) *stre
 // due returns the scheduled send time of a record.
 func (s *stream) due(number int64) time.Time { return s.begin.Add(s.workload.due(number)) }
 
-// flow sends the input, and reads until each record has a result. Pacing starts once the initial
-// burst, or else the first record, has its results. Otherwise a system that starts slowly would
-// have a backlog, and little spare CPU to clear it.
+// flow sends the input, and reads until each record has a result. It sends the first
+// workload.lead records, or at least one, at once, and starts pacing when they have their results.
+// Otherwise a system that starts slowly would have a backlog, and little spare CPU to clear it.
 func (s *stream) flow(ctx context.Context, j job) error {
 	ctx, cancel := context.WithTimeout(ctx, s.lasts()+3*patience)
 	defer cancel()
@@ -88,14 +89,14 @@ func (s *stream) receive(ctx context.Context, out *receiver) error {
 	if err := out.receive(ctx, s.settles(), s.take); err != nil {
 		return err
 	}
-	out.markers = nil
+	out.markers = nil // forget the commits of the warm-up
 	err := out.receive(ctx, s.records, s.take)
 	s.between = out.between()
 	return err
 }
 
-// send writes all due records once the oldest has waited for linger. It does not pause while it is
-// behind schedule.
+// send batches as a Kafka producer does: it waits until the oldest unsent record is overdue by the
+// duration linger, and then writes all due records. It does not pause while it is behind schedule.
 func (s *stream) send(ctx context.Context, in *sender) error {
 	for in.sent < s.records {
 		if err := sleep.For(ctx, time.Until(s.due(in.sent))+linger); err != nil {

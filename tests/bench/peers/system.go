@@ -18,8 +18,8 @@ type system struct {
 	memory bool
 	// heap overrides the JVM's heap size.
 	heap string
-	// instances is the number of processes in a kill workload. A single one is restarted after the
-	// kill.
+	// instances is the number of processes in a workload that kills one of them, the victim, and
+	// measures the outage. If there is only one process, it is restarted after the kill.
 	instances int
 	// follower makes the victim a Weir follower instead of the coordinator.
 	follower bool
@@ -29,7 +29,8 @@ type system struct {
 	settings []string
 	// once limits the system to the first interval and the first repetition.
 	once bool
-	// share overrides loadShare.
+	// share is the input rate under load, as a fraction of the system's peak rate. With 0, it is
+	// loadShare.
 	share float64
 }
 
@@ -75,8 +76,8 @@ func (s system) following() system {
 	return s
 }
 
-// eased returns the system loaded at half its peak rate. With Weir, the core that runs the broker
-// and the sender may not sustain more.
+// eased returns the system loaded at half its peak rate. Weir's peak rate is so high that the core
+// which runs the broker and the sender may be unable to supply a larger share of it.
 func (s system) eased() system {
 	s.name, s.share = s.name+easedName, 0.5
 	return s
@@ -206,9 +207,9 @@ func (b *built) words(c cell, j job) ([]string, error) {
 }
 
 // oneTable is the most keys that one SSTable of Flink's RocksDB should have. The block cache has 64
-// shards of 7 MB. At ten bits per key, the filter of 5.6M keys fits in no shard, and is read from
-// disk for each record. A default SSTable of 64 MB has more keys than that, so larger states get
-// smaller SSTables.
+// shards of 7 MB. At ten bits per key, the Bloom filter of 5.6M keys fits in no shard, and is read
+// from disk for each record. A default SSTable of 64 MB has more keys than that, so larger states
+// get smaller SSTables.
 const oneTable = 5_000_000
 
 // java returns the command line of Kafka Streams or Flink. module is a directory of java/, and

@@ -19,7 +19,8 @@ type column struct {
 
 var intervalSeen = column{"interval seen, ms", func(r result) float64 { return r.Interval }, 0, 0}
 
-// held is the factor by which the observed interval may exceed the configured one.
+// held is the factor by which the observed commit interval may exceed the configured one. Beyond
+// it, the report says that Weir does not hold the interval.
 const held = 1.1
 
 // columns returns the workload's first column, and the others in which any run has a value.
@@ -127,7 +128,8 @@ func (r *row) spread(c column) spread {
 	return newSpread(values)
 }
 
-// behind reports whether latency kept growing in any run, which makes a ratio meaningless.
+// behind reports whether latency kept growing in any run. The latency then depends on the length of
+// the run, so its ratio to another system's is meaningless.
 func (r *row) behind() bool {
 	return slices.ContainsFunc(r.good, func(one result) bool { return one.Behind })
 }
@@ -233,9 +235,9 @@ func weirAt(rows []*row, interval int64) *row {
 	return rows[at]
 }
 
-// beats reports whether the row system has a better median in this column than Weir's row weirs,
-// which may be nil. A row without a valid run cannot win, nor can a variant of Weir itself. A
-// figure of 0 was not measured.
+// beats reports whether system has a better median in this column than weirs. weirs is Weir's row
+// at the same interval, and may be nil. A row without a valid run cannot win, nor can a variant of
+// Weir itself. A figure of 0 was not measured.
 func (c column) beats(system, weirs *row) bool {
 	if weirs == nil || len(system.good) == 0 || strings.HasPrefix(system.system, weir.name) {
 		return false

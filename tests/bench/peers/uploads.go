@@ -28,8 +28,9 @@ func (u uploads) look(roots []string) (sum int64) {
 	return sum
 }
 
-// unfinished reports whether path is a temporary file that will be renamed, or one of the files
-// that Kafka keeps beside a log segment.
+// unfinished reports whether path must not count as written state. That is a temporary file, which
+// counts after it is renamed, or a file beside a log segment of a Kafka Streams changelog, such as
+// an index.
 func unfinished(path string) bool {
 	switch ext := filepath.Ext(path); {
 	case strings.Contains(path, "-changelog-"):
@@ -39,8 +40,9 @@ func unfinished(path string) bool {
 	}
 }
 
-// durable returns the directories that a system recovers from. For Kafka Streams those are the
-// partitions of its changelog.
+// durable returns the directories that a system recovers its state from. For Kafka Streams those
+// are the partitions of its changelog. It returns nil for a workload that only copies records,
+// which has no state.
 func (b *bench) durable(c cell, j job) []string {
 	if !c.counts() {
 		return nil

@@ -15,8 +15,9 @@ func (b *bench) warmUp(ctx context.Context, w workload) (err error) {
 	if !b.warm {
 		b.warm, err = true, b.warmRecords(ctx)
 	}
-	// Before the first latency workload, the broker's code for commits is warmed up too. A kill
-	// workload is paced as well, but measures an outage and not latency.
+	// Before the first workload that measures latency, the broker's code for commits is warmed up
+	// too. Such a workload has paced input. One that kills a process (killed) is paced as well, but
+	// measures the time without results instead.
 	if err == nil && w.paced && !w.killed && !b.practised {
 		b.practised, err = true, b.warmCommits(ctx)
 	}
@@ -26,8 +27,9 @@ func (b *bench) warmUp(ctx context.Context, w workload) (err error) {
 	return nil
 }
 
-// The broker is warm after steadyRuns consecutive copies without an improvement. An improvement
-// uses less than cheaper times the best CPU time so far.
+// The broker is warm after steadyRuns consecutive runs without an improvement, or after mostWarmUps
+// runs in all. A run is an improvement if the broker's CPU time is below the best so far,
+// multiplied by the factor cheaper.
 const (
 	steadyRuns  = 3
 	cheaper     = 0.97

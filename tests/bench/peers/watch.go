@@ -89,9 +89,10 @@ func (b *bench) watch(ctx context.Context, p *process, c cell, j job) (w watched
 	}
 }
 
-// suffices reports whether a run may be cut short after the duration lasted. If the measurement
-// begins at a full state, the run must also have continued for enough/2 from there. Half is
-// sufficient, because startup is over by then.
+// suffices reports whether a run may be cut short after the duration lasted. The run must have
+// lasted longer than the constant enough. A workload with the flag full is measured only once its
+// state has all keys, so it must also have run for half that time since then. Half is sufficient,
+// because startup is over by then.
 func (w watched) suffices(of workload, lasted time.Duration) bool {
 	if !of.shortens() || lasted <= enough {
 		return false
@@ -121,7 +122,8 @@ type figures struct {
 	Interval float64 `json:"seen_interval_ms,omitempty"`
 	// Durable is how many bytes go into checkpoints for each record.
 	Durable float64 `json:"durable_bytes,omitempty"`
-	// Others is how many cores were busy with something else, the monitor included.
+	// Others is how many cores were busy with anything but the system and the broker, including
+	// this harness.
 	Others float64 `json:"others_cores,omitempty"`
 }
 
@@ -129,8 +131,9 @@ type figures struct {
 // read simultaneously, so it can be slightly negative.
 func (f figures) others() float64 { return max(0, f.Others) }
 
-// steady computes the figures from the first commit whose record count reaches after, to the
-// second-to-last commit. The last one has fewer records, but still waits for its whole interval.
+// steady computes the figures of a run without its warm-up. It begins at the first commit that has
+// at least the given number of records (after). It ends at the second-to-last commit, because the
+// last one has fewer records but still takes a whole interval, which would lower the rate.
 func steady(all []moment, after int64, interval time.Duration) (figures, error) {
 	from, to := 0, len(all)-2
 	for from < len(all) && all[from].committed < after {
@@ -142,7 +145,8 @@ func steady(all []moment, after int64, interval time.Duration) (figures, error) 
 	a, z := all[from], all[to]
 	n, seconds := float64(z.committed-a.committed), (z.at - a.at).Seconds()
 	system, broker := z.system-a.system, z.broker-a.broker
-	// A commit reaches the partitions one after the other, and may be seen halfway.
+	// A commit reaches the partitions one after the other, so two samples can show the same commit.
+	// Samples that are at most half an interval apart therefore count as one.
 	commits, last := 0, a.at
 	for _, m := range all[from : to+1] {
 		if m.at-last > interval/2 {

@@ -37,7 +37,7 @@ type workload struct {
 	records, keys int64
 	// paced sends the records at a fixed rate during the run, and measures latency.
 	paced bool
-	// loading overrides the default pace.
+	// loading gives a paced workload another input rate than the default, the constant pace.
 	loading
 	// killed kills a process during the run, and measures the time without results.
 	killed bool
@@ -50,7 +50,7 @@ type workload struct {
 	intervals []time.Duration
 	// systems is nil in a workload with steps.
 	systems []system
-	// once runs the other systems only once, because they take too long to repeat.
+	// once runs all systems but Weir only once, because they take too long to repeat.
 	once bool
 	// steps are variants of the workload that differ in one parameter. Only Weir runs them. step is
 	// the name of such a variant.
@@ -158,7 +158,7 @@ func (w workload) cache() int64 {
 // compiled its hot code, and a full state has all its keys.
 //
 // A grown workload skips the pass through its keys. A full one skips a hundredth of the remaining
-// records too. Any other skips a fifth of its records, up to warm.
+// records too. Any other skips a fifth of its records, and at most the number in warm.
 func (w workload) start() int64 {
 	switch {
 	case w.grown:
@@ -172,12 +172,13 @@ func (w workload) start() int64 {
 // warm is the number of records after which a JVM has compiled its hot code.
 const warm = 5_000_000
 
-// changes returns the duration of the update phase of a grown workload.
+// changes returns the duration of the update phase of a grown workload, which sends one record for
+// each hundred keys in each second.
 func (w workload) changes() time.Duration {
 	return time.Duration(w.records-w.keys) * time.Second / time.Duration(max(1, w.keys/100))
 }
 
-// longest returns the timeout of a run. A slower system gets no result for this number of records.
+// longest returns the timeout of a run. If a system needs longer, its run fails.
 func (w workload) longest() time.Duration {
 	if w.grown {
 		return 4*time.Minute + time.Duration(w.records)*100*time.Microsecond
@@ -195,7 +196,9 @@ func (w workload) shortens() bool { return w.counts() && !w.grown && !w.paced }
 // scaled returns the workload with a share of its records.
 func (w workload) scaled(share float64) workload {
 	if w.killed || w.loaded != "" {
-		return w // processes need a fixed time to become steady before the measurement
+		// These runs are not shortened: their processes need a fixed time to become steady before
+		// the measurement.
+		return w
 	}
 	w.records = int64(float64(w.records) * share)
 	for i := range w.steps {
@@ -210,7 +213,8 @@ func (w workload) scaled(share float64) workload {
 	return w
 }
 
-// due returns the send time of a paced record, relative to the end of the initial burst.
+// due returns the send time of a paced record. The first w.lead records are sent at once to warm the
+// system up, and the time counts from the end of that burst.
 func (w workload) due(number int64) time.Duration {
 	return time.Duration(number-w.lead) * time.Second / time.Duration(cmp.Or(w.rate, pace))
 }

@@ -11,8 +11,8 @@ import (
 	"strings"
 )
 
-// The system under test has a core to itself. The broker, the monitor and the load generator share
-// the other.
+// The system under test has a core to itself. The broker and the benchmark's own work, such as
+// generating load and taking measurements, share the other.
 const (
 	SystemCore = "0"
 	BrokerCore = "1"
@@ -41,7 +41,7 @@ func usedBy(dir string) (seconds float64, running bool) {
 	if err != nil {
 		return 0, false
 	}
-	// The command name is in parentheses and may have spaces, so the fields count from its end.
+	// The command name is in parentheses and may have spaces, so only the text after it is split.
 	// Field 0 is then the state, where Z is a process that has exited. 11 and 12 are the user and
 	// the system time; see proc_pid_stat(5).
 	f := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))

@@ -1,5 +1,6 @@
-// Command chainservice is the service of the chaos tests of the verb call. Its results are random, and
-// each names the one before it. So the output shows any state that was lost, repeated or invented.
+// Command chainservice is the HTTP service that the verb "call" uses in the chaos tests. Each result
+// has a random token, and the token of the previous result of its key. So the output shows any state
+// that was lost, repeated or invented.
 //
 // Usage: chainservice ADDRESS. A POST to /fault/KIND returns once a call has met that fault.
 package main
@@ -43,7 +44,8 @@ func chain(in *servicetest.Invocation) (err error) {
 	return err
 }
 
-// fault waits for a call with keys, and then affects all requests for a short time.
+// fault waits for a call with keys, and then affects all requests for a short time. A call without
+// keys has no events: Weir sends it only to check the service.
 type fault struct {
 	kind string
 	// met is closed by the first call with keys. That call also sets until, the end of the fault in

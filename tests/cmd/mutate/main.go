@@ -4,12 +4,13 @@
 //	go run ./tests/cmd/mutate -n 160 -seed 1 -only 17,42 -run tests/offline/sql
 //
 // It draws a random sample of the possible mutations of the packages in plan.yaml. A mutation moves
-// the boundary of a comparison, drops a term of a sum, fixes a condition or an operand of && or ||,
-// or skips a statement. The planted bugs of the plan follow the sample.
+// the boundary of a comparison, drops a term of a sum, replaces a condition or an operand of && or
+// || by a constant, or skips a statement. plan.yaml also lists chosen bugs, called planted bugs,
+// which every run adds after the sample.
 //
 // All mutations are compiled into the test binaries at once, and an environment variable switches
-// them on. The working tree stays unchanged. The quick tests, which the gate runs, come first, the
-// cheapest first. The slow tests then get only the mutations that are left.
+// them on. The working tree stays unchanged. The quick tests, which CI runs for every change, come
+// first, the cheapest first. The slow tests then get only the mutations that are left.
 //
 // The output has a line for each mutation, with one of these verdicts:
 //

@@ -49,7 +49,8 @@ type finder struct {
 func (f *finder) visit(node ast.Node) bool {
 	switch n := node.(type) {
 	case *ast.BinaryExpr:
-		if f.info.Types[n].Value != nil { // a constant cannot depend on a switch
+		// A mutation is switched on at run time, so it cannot be part of a constant expression.
+		if f.info.Types[n].Value != nil {
 			return false
 		}
 		f.binary(n)
@@ -111,8 +112,8 @@ func (f *finder) force(condition ast.Expr, value bool) {
 	}
 }
 
-// checksError reports whether a condition is like err != nil. Such conditions would crowd the logic
-// out of a sample.
+// checksError reports whether a condition is like err != nil. Those are not mutated: they are so
+// frequent that they would take up much of a random sample.
 func (f *finder) checksError(condition ast.Expr) bool {
 	n, isBinary := condition.(*ast.BinaryExpr)
 	return isBinary && f.info.Types[n.Y].IsNil() && f.info.TypeOf(n.X) == types.Universe.Lookup("error").Type()
@@ -139,7 +140,8 @@ func (f *finder) skip(statements []ast.Stmt) {
 	}
 }
 
-// wrap adds a mutation that puts text around a node. An outer mutation is found before an inner one.
+// wrap adds a mutation that puts text around a node. An outer mutation is found before an inner one,
+// and so has the lower rank. At one offset, its opening text comes first and its closing text last.
 func (f *finder) wrap(n ast.Node, description, before, after string, inside ...edit) {
 	start, end := f.files.Position(n.Pos()), f.files.Position(n.End())
 	rank := len(f.found) + 1
@@ -147,7 +149,8 @@ func (f *finder) wrap(n ast.Node, description, before, after string, inside ...e
 	f.found = append(f.found, mutation{at: start, description: description, edits: slices.Concat(around, inside)})
 }
 
-// rewrite returns a source with each mutation behind its switch. Lines keep their numbers.
+// rewrite returns source with all mutations built in. Each takes effect only while its ID is
+// switched on. Lines keep their numbers.
 func rewrite(source string, mutations []mutation) string {
 	var edits []edit
 	for _, m := range mutations {

@@ -18,8 +18,8 @@ const memoryKB = 3 << 20
 
 var errTimeout = errors.New("timed out")
 
-// limits returns the CPU time and the wall time that a run of the test may take. Once the test is
-// measured, they are generous multiples of what it takes without a mutation.
+// limits returns the CPU time and the wall time that a run of the test may take. Once the test has
+// run without a mutation (Baseline), they are generous multiples of what that run took.
 func (t *test) limits() (cpu, timeout time.Duration) {
 	if t.Baseline == nil {
 		return 5 * time.Minute, 10 * time.Minute
@@ -27,8 +27,9 @@ func (t *test) limits() (cpu, timeout time.Duration) {
 	return 3*time.Second + 10*t.Baseline.CPU, 45*time.Second + 5*t.Baseline.Elapsed
 }
 
-// run runs the test in its own process, with the given mutations switched on. A process that exceeds
-// its CPU time or memory fails, because those do not depend on the load of the machine.
+// run runs the test in its own process, with the given mutations switched on. Exceeding the CPU
+// time or the memory counts as a failure of the test, because neither depends on the load of the
+// machine. The wall time does, so exceeding it returns errTimeout instead.
 func (t *test) run(mutations []int) (used usage, err error) {
 	reached, err := os.MkdirTemp("", "weir-reached-")
 	if err != nil {
@@ -68,7 +69,8 @@ func join(ids []int) string {
 	return strings.Join(texts, ",")
 }
 
-// readIDs returns the numbers that name the files of a directory.
+// readIDs returns the IDs of the mutations that a test has reached. The test process creates a file
+// in dir for each, with the ID as its name.
 func readIDs(dir string) (ids []int, err error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {

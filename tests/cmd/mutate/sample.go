@@ -96,8 +96,9 @@ func sample(all []mutation, n int, seed uint64) (drawn []mutation) {
 	return drawn
 }
 
-// plantedBug is a chosen mutation. It inserts code, which asks mutant.On($ID), after a text that
-// the file contains once.
+// plantedBug is a mutation that is written out in plan.yaml instead of drawn at random. The code
+// Insert goes into File behind the text After, which must occur there once. That code must take
+// effect only if mutant.On($ID) is true.
 type plantedBug struct{ Name, File, After, Insert string }
 
 // mutation returns the bug as a mutation. It fails unless the file has the text After exactly once.

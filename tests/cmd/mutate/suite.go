@@ -13,8 +13,8 @@ import (
 // test is a top-level test in its quick or its slow form.
 type test struct {
 	Dir, Name, Binary string
-	// Slow is false for the form that the gate, the check of every change, runs: with -short, and
-	// from a file without a build tag.
+	// Slow is false for the quick form: a test from a file without a build tag, run with -short.
+	// That is the form that CI runs for every change.
 	Slow bool
 	// Baseline is a run without a mutation. It is nil until the test has been measured.
 	Baseline *usage
@@ -23,13 +23,15 @@ type test struct {
 // usage is what one run of a test has used.
 type usage struct {
 	CPU, Elapsed time.Duration
-	// Reached has the IDs of the mutations that could change the run.
+	// Reached has the IDs of the mutations whose code the test has run with values for which the
+	// mutation differs. The test cannot catch any other.
 	Reached []int
 }
 
 func (t *test) String() string { return t.Dir + "." + t.Name }
 
-// cost orders the tests. Waiting counts less than computing, since it depends on the load.
+// cost estimates how expensive the test is, so that cheap tests can run first. Elapsed time counts
+// much less than CPU time, because it varies with the load of the machine.
 func (t *test) cost() time.Duration { return t.Baseline.CPU + t.Baseline.Elapsed/20 }
 
 var (

@@ -11,7 +11,8 @@ import (
 // movedTo matches a page that only leads to its new place, and captures the target without ".md".
 var movedTo = regexp.MustCompile(`^# .*\n\nThis page has moved to \[.+?\]\((.+?)\.md\)`)
 
-// redirectPage takes the new address. The script keeps the fragment, which a plain link would lose.
+// redirectPage is the HTML of a moved page, with %s for the new address. Its script keeps the
+// #fragment of the URL, which a plain link would lose.
 const redirectPage = `<!DOCTYPE html>
 <meta charset="utf-8">
 <title>This page has moved</title>

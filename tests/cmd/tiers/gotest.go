@@ -58,8 +58,9 @@ func parseScript(script string) (commands []goTest, err error) {
 	return commands, nil
 }
 
-// parseArgs reads the arguments of "go test". It ignores the listed flags that select no tests, and
-// fails for an unknown flag, which might. -race counts as the build tag race.
+// parseArgs reads the arguments of "go test". It ignores the flags listed below, which do not
+// affect which tests run. It fails for an unknown flag, because that one might affect it. -race
+// counts as the build tag race.
 func parseArgs(args []string) (g goTest, err error) {
 	flags := flag.NewFlagSet("go test", flag.ContinueOnError)
 	flags.SetOutput(io.Discard)

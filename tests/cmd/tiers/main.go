@@ -6,7 +6,8 @@
 //
 // It compiles no test. It asks make for the "go test" commands of each tier, and applies their
 // packages, build tags and patterns to the source code. With -since, it also prints the tests of
-// that commit that no longer exist. It fails if no tier runs a test, or if the gate runs one twice.
+// that commit that no longer exist. It fails if a test is in no tier, or if the first tier runs a
+// test twice.
 //
 // A tier is a set of make targets that run together; tier.go lists them. The first is the gate, the
 // targets that CI runs for every change.
@@ -77,8 +78,8 @@ func report(tiers []tier, tests []test, out io.Writer) error {
 	return errors.Join(faults...)
 }
 
-// reportRemoved prints the names that more tests had in a commit than now. A test may have moved to
-// another package.
+// reportRemoved prints the names of the tests that commit had and that no longer exist. It counts
+// each name across all packages, so that a test that has moved does not count as removed.
 func reportRemoved(root, commit string, tests []test, out io.Writer) error {
 	found, err := output(root, nil, "git", "grep", "-hoE", `^func (Test|Fuzz|Example)\w*`, commit,
 		"--", "*_test.go", ":!*/testdata/*")

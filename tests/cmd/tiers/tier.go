@@ -9,7 +9,7 @@ import (
 // tier is a set of make targets that run together.
 type tier struct {
 	name string
-	// long is true if the targets run with LONG=1.
+	// long is true if the targets run with LONG=1, without which testrun.OnlyLong skips a test.
 	long     bool
 	commands []goTest
 }
@@ -27,8 +27,9 @@ func (t tier) runs(candidate test) (count int) {
 	return count
 }
 
-// loadTiers returns the tiers in the order in which a change meets them. For each tier, a shell
-// command lists its make targets, and a dry run of make prints their commands.
+// loadTiers returns the tiers, from the one that runs for every change to those that run only on
+// request. For each tier, a shell command lists its make targets, and a dry run of make prints
+// their commands.
 func loadTiers(root string) ([]tier, error) {
 	const releaseParts = `tests/tools/release-check.sh list | awk 'NR > 1 { print $2 }'`
 	const onRequest = `make -s bench B=list | awk '{ print "bench-" $1 } END { print "flink-search" }'`

@@ -32,8 +32,8 @@ func main() {
 	os.Exit(run(ctx, os.Args[1:], os.Stdout, os.Stderr))
 }
 
-// run feeds the job until ctx ends at the latest, and then waits for the remaining results. It
-// returns the exit status.
+// run writes input until -duration or -count is reached or ctx ends, and then waits for the
+// remaining results. It returns the exit status.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	p, err := parse(args, stderr)
 	switch {

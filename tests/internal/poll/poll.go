@@ -21,7 +21,9 @@ func Until(patience, interval time.Duration, try func(context.Context) error) er
 		if err == nil {
 			return nil
 		}
-		if last == nil || ctx.Err() == nil { // a try that the deadline cuts short does not tell what was missing
+		// If the deadline has interrupted this try, its error is only about the timeout. The error of
+		// the previous try tells more, so it is kept.
+		if last == nil || ctx.Err() == nil {
 			last = err
 		}
 		select {

@@ -1,10 +1,11 @@
-// Package viewedit lists edits of a SQL view that leave all results as they are. The SQL suite
-// deploys them. The suite of plans checks that a comparison accepts them, so that the SQL suite need
-// not link the runtime.
+// Package viewedit lists edits of a SQL view that leave all results as they are. Two test suites
+// share the list. tests/offline/sql deploys each edit to a job with state. tests/offline/plans
+// checks that the comparison of the old and the new plan accepts it. That check is separate so that
+// the SQL suite need not link the runtime.
 //
-// The two suites are tests/offline/sql and tests/offline/plans. Each script has a table a, a view v
-// over it, and one query of v. The column k is the key, p is the time by which rows are ordered, and
-// m and n are numbers. An edit changes the columns of v, and how the query reads them.
+// Each script has a table a, a view v over it, and one query of v. The column k is the key, p is
+// the time by which rows are ordered, and m and n are numbers. An edit changes the columns of v,
+// and how the query reads them.
 package viewedit
 
 import (
@@ -50,9 +51,10 @@ func WithView(script, columns string) string {
 // Edit is a change of the view.
 type Edit struct {
 	Before, Now Version
-	// First and Sums belong to the queries FirstRows and Sums. In a backlog, rows of the old view
-	// wait in the state, and the new query may be unable to read them. The field then has a part of
-	// the message that refuses the edit. It is "" if the edit is accepted.
+	// First and Sums are the expected outcomes for the queries FirstRows and Sums, if the edit
+	// happens while the job sorts a backlog. Rows with the old columns of the view then wait in the
+	// state, and the new query may be unable to read them. Each field has a part of the message
+	// that refuses the edit, or is "" if the edit is accepted.
 	First, Sums string
 }
 

@@ -30,8 +30,9 @@ type leaf struct {
 	parse func(value []byte) (parquet.Value, bool)
 }
 
-// newLeaf returns the column type for t. A time of day has at least microseconds, and a timestamp at
-// least milliseconds. A type without a case of its own is stored as JSON text.
+// newLeaf returns the column type for t. A time of day is stored with a precision of at least
+// microseconds, and a timestamp of at least milliseconds. A type without a case of its own is
+// stored as JSON text.
 func newLeaf(t *schema.Type) *leaf {
 	switch t.Kind {
 	case schema.Bool:
@@ -116,10 +117,11 @@ func decimalLeaf(precision, scale int) *leaf {
 	return &leaf{fmt.Sprintf("decimal(%d,%d)", precision, scale), parquet.Decimal(scale, precision, physical), parse}
 }
 
-// roundDecimal rounds v to scale digits after the point, and a half away from zero. If v is no
+// roundDecimal rounds v to scale digits after the point. Ties round away from zero. If v is not a
 // decimal, it is returned as it is.
 func roundDecimal(v []byte, scale int) []byte {
-	if _, err := logical.Scale(v); err != nil { // this also limits the exponent
+	// Scale also rejects a huge exponent, which big.Rat would expand to all its digits.
+	if _, err := logical.Scale(v); err != nil {
 		return v
 	}
 
@@ -171,7 +173,8 @@ func timestampLeaf(scale int, utc bool) *leaf {
 }
 
 // timeText replaces epoch milliseconds by RFC 3339, so that a number means the same in every column.
-// It reports false for a number outside the years 1 to 9999, which has another unit.
+// It reports false for a number outside the years 1 to 9999, which is probably in another unit, such
+// as microseconds.
 func timeText(v []byte) ([]byte, bool) {
 	if !logical.IsNumber(v) {
 		return v, true
@@ -183,7 +186,7 @@ func timeText(v []byte) ([]byte, bool) {
 
 // respelled replaces another spelling of a time by RFC 3339.
 func respelled(v []byte) []byte {
-	text, _ := logical.ParseString(v) // any other value is no time either
+	text, _ := logical.ParseString(v) // if v is not a string, Parse fails too
 	if at, _, ok := timetext.Parse(string(text)); ok {
 		return at.UTC().AppendFormat(nil, `"`+time.RFC3339Nano+`"`)
 	}

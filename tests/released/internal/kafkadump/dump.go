@@ -1,5 +1,5 @@
-// Package kafkadump copies the contents of a kfake with one broker, and starts another one with
-// them.
+// Package kafkadump copies the contents of a single broker of kfake, franz-go's fake Kafka, and
+// starts another broker with them.
 //
 // A Dump has each partition in Kafka's own format for record batches, with the transaction markers.
 // So it keeps offsets, producer epochs, and committed, aborted and open transactions. It does not
@@ -111,7 +111,8 @@ type connection struct {
 }
 
 func connect(t testing.TB, broker *kafkatest.FakeCluster) *connection {
-	// These versions name topics, and change the epoch of a producer only in InitProducerId.
+	// The requests of Kafka 3.0 identify topics by name and not by ID. They also change the epoch
+	// of a producer only in InitProducerId, so Restore can reproduce the recorded epochs.
 	options := []kgo.Opt{kgo.SeedBrokers(broker.Brokers()...), kgo.MaxVersions(kversion.V3_0_0())}
 	if network := virtual.NetworkOf(t); network != nil {
 		options = append(options, kgo.Dialer(network.Dial))

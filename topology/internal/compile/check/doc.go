@@ -1,5 +1,5 @@
 // Package check resolves the names of a written pipeline, compiles its verbs and expressions, and
-// returns a dag.Graph or all validation errors. It also finds what deserves a warning.
+// returns a dag.Graph or all validation errors. It also collects the pipeline's warnings.
 //
 // [Compile] is the entry point. It visits the sources, then each operator after its inputs, and
 // then the sinks. So each expression is compiled against the known columns and types of its input.
@@ -18,8 +18,8 @@
 //	take back  To undo the effect of the old row when a row of a table changes.
 //	lookup     A join that adds the current row of a table to each record of a stream.
 //	top        The verb that keeps the first N rows of each key.
-//	meaning    An expression in terms of source fields, such as "n > 1 where n = a + b". The map
-//	           Made of a shape has the meanings of its computed names.
+//	meaning    An expression in terms of source fields, such as "n > 1 where n = a + b". The field
+//	           Made of a shape maps each computed name, such as n, to its meaning.
 //	attribute  A name that reads the Kafka record and not a field, such as key or offset.
 //	form       Of a SQL script: an alternative spec for it, such as one with reordered joins.
 //	blueprint  The description of a pipeline that a checkpoint stores. After an edit, which is a

@@ -10,9 +10,9 @@ import (
 // A lookup sends each record to the subtask that has its row. Two scans of one parcel in different
 // shops can then overtake each other, and the older one could end up in the output.
 //
-// For such a script, the SQL front end provides a second form whose lookups keep the order of each
-// Kafka key, at the price of copies of the table. This file compiles that form. topology.GraphFor
-// chooses between the two when the job starts.
+// For a script with such a lookup, the SQL front end provides a second form whose lookups keep the
+// order of each Kafka key, at the price of copies of the table. This file compiles that form.
+// topology.GraphFor chooses between the two when the job starts.
 //
 // Example of order_lookup:
 //
@@ -41,7 +41,9 @@ func (c *compilation) offerKeyOrder() {
 	}
 
 	g.InKeyOrder = c.compileInKeyOrder(form)
-	// No instance chooses a declined form by itself, so it gets neither notes nor warnings.
+	// The form is Declined if the script accepts the order of arrival, so there is nothing to note
+	// or warn about. The graph is still needed during a rolling restart, in which this instance may
+	// work for a coordinator that runs it.
 	if form.Declined {
 		return
 	}
@@ -62,10 +64,10 @@ func (c *compilation) offerKeyOrder() {
 
 // compileInKeyOrder compiles the second form of the script, or returns nil if that is unusable.
 //
-// The form writes each lookup as a broadcast, and relies on the rule key_lookup to find its rows by
-// key (a shortcut with Pairing). It is unusable if the rule misses one, because the table of a
-// plain broadcast has a size limit. It is also unusable if it would read or write its topics
-// differently.
+// The form writes each lookup as a broadcast, and relies on the optimizer rule key_lookup to find
+// its rows by key. Where that rule applies, the graph has a dag.Shortcut for the lookup whose field
+// Pairing is set. The form is unusable if the rule misses a lookup, because the table of a plain
+// broadcast has a size limit. It is also unusable if it would read or write its topics differently.
 func (c *compilation) compileInKeyOrder(form *written.Form) *dag.Graph {
 	// InForm fails if a Go program has changed a part of the spec that the form would replace.
 	spec, ok := written.InForm(c.spec, form)
@@ -83,7 +85,8 @@ func (c *compilation) compileInKeyOrder(form *written.Form) *dag.Graph {
 			return nil
 		}
 	}
-	// Preferred is true if even a running job takes this form. Unordered leads back to the first.
+	// With SET 'weir.order' = 'key', the form is Preferred: even a job that has state switches to it.
+	// Unordered points back to the graph of the script as it is written.
 	other.OrderedLookups, other.Preferred, other.Declined = form.LookupsToOrder, form.Preferred, form.Declined
 	other.Unordered = c.graph
 	return other

@@ -11,8 +11,8 @@ import (
 
 // In the query below, no condition connects the first two tables, so the written order would store
 // all their pairs. The SQL front end provides other orders, and this file compiles each into a
-// graph of its own. A running job must keep the order of its state, so topology.GraphFor chooses
-// among them when the job starts.
+// graph of its own. The state of a running job fits only the join order that stored it, so
+// topology.GraphFor chooses among the graphs when the job starts.
 //
 // Example of reorder_joins:
 //
@@ -44,12 +44,13 @@ import (
 //	report-join-b.merge <- report-join-b
 //	report-join-b.rows <- report-join-b.merge
 
-// offerReordered sets Graph.Reordered to the other orders of the joins that compile.
+// offerReordered compiles each alternative join order, and adds its graph to Graph.Reordered. It
+// leaves an order out if that does not compile, or if a Go program has changed the operators that
+// the order would replace.
 //
-// A new job runs the order that is Preferred. The optimizer must be on for that, and an order that
-// joins dimensions first must meet the condition in dimensions.go. MovesOn marks an order that
-// moves a join with an ON clause. An order is left out if a Go program has changed the operators
-// that it would replace.
+// A new job runs the graph that is marked Preferred. No graph gets that mark while the optimizer is
+// off (NoRules). MovesOn marks an order that moves a join with an ON clause. topology.GraphFor
+// considers such an order for a running job only if the job has already left the written order.
 func (c *compilation) offerReordered() {
 	g := c.graph
 	for i, form := range c.spec.Reordering {
@@ -65,8 +66,10 @@ func (c *compilation) offerReordered() {
 		for _, moved := range inAllOrders(other) {
 			moved.JoinOrder, moved.MovesOn = strconv.Itoa(i), form.MovesOn
 		}
-		// FactJoins is set if this order joins dimensions first, and names the last join of each
-		// fact table. AreFreeToRecompute tests the condition of dimensions.go for those joins.
+		// A fact table, such as orders, refers to dimensions, such as shops and their cities. If
+		// this order joins the dimensions with each other first, FactJoins names the last join of
+		// each fact table. The order is then preferred only if aggregates read those joins, which
+		// AreFreeToRecompute tests; dimensions.go gives the reason.
 		other.Preferred = form.PreferredFor(c.spec) && !spec.NoRules && shortcut.AreFreeToRecompute(other, form.FactJoins)
 		g.Reordered = append(g.Reordered, other)
 		if other.Preferred && form.FactJoins != nil {
@@ -77,7 +80,8 @@ func (c *compilation) offerReordered() {
 	}
 }
 
-// explainReordered adds the note for weir plan, at the first join that differs in the new order.
+// explainReordered adds the note for weir plan, at the first join that differs in the new order. The
+// note says "if they start empty" because joins that already have state keep their order.
 func explainReordered(g, reordered *dag.Graph) {
 	isMoved := func(o dag.OperatorNode) bool {
 		other := reordered.Operator(o.Name)

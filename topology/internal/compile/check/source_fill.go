@@ -16,7 +16,7 @@ import (
 // so these checks refuse whatever would skip some or add others.
 
 // sourceFill returns the compiled section fill, or nil without one. If s names no topic, it gets
-// one with a generated name. Its format defaults to JSON.
+// one with a generated name. The format of s defaults to JSON.
 func (c *compilation) sourceFill(path string, s *written.SourceSpec) *fill.Input {
 	if !s.Fill.Given() {
 		return nil
@@ -24,7 +24,8 @@ func (c *compilation) sourceFill(path string, s *written.SourceSpec) *fill.Input
 
 	s.Fill.Path = path + ".fill"
 	in := fillkeys.Compile(&verb.Compiler{Errorf: c.errorf}, s.Fill)
-	// If the source would fail at a row that is not JSON, reading the rows fails there already.
+	// With on_error: fail, a row that is not JSON would stop the job when the source reads it from
+	// the topic. Strict reports that row earlier, when the input is read to fill the topic.
 	in.Strict = cmp.Or(s.OnError, "fail") == "fail"
 
 	s.Topic = cmp.Or(s.Topic, in.Topic(c.spec.Job, s.Name))

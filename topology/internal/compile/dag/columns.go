@@ -15,8 +15,9 @@ import (
 //
 // the sink needs all results of the map, the map needs id, and so orders must provide id and price.
 
-// Needs returns the columns that the readers of each stream need. A sink needs all. reads gets the
-// columns that are needed of an operator's results, and returns those that it needs of one side.
+// Needs returns the columns that the readers of each stream need. A sink needs all. The callback
+// reads answers for one operator: given the result columns of o that are needed, it returns the
+// columns that o needs from the given side of its input.
 func (g *Graph) Needs(
 	reads func(o *OperatorNode, side int, results needed.Columns) needed.Columns,
 ) map[string]needed.Columns {
@@ -49,9 +50,9 @@ func (g *Graph) Needs(
 	return needs
 }
 
-// TakesWholeValues reports whether the verb may store, copy or read values apart from its
-// expressions. A join always may. Any other verb may unless it declares OnlyExpressions. A branch
-// has no verb, and only selects records.
+// TakesWholeValues reports whether the verb may store, copy or read the bytes of an input value
+// directly. Its expressions then do not tell which columns it needs. A join always may. Any other
+// verb may unless it declares OnlyExpressions. A branch has no verb, and only selects records.
 func (o *OperatorNode) TakesWholeValues() bool {
 	return !o.Compiled.OnlyExpressions && !o.Branch || o.Sides != nil
 }

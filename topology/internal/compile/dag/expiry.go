@@ -14,8 +14,8 @@ import (
 
 // Closes reports whether o must always wait for the watermark, because some of its results are
 // caused by the watermark alone, as when a window ends. That holds for each verb for which a record
-// can be late. It also holds if the verb's state says so, unless the verb has declared that it can
-// take a record of any time.
+// can be late. It also holds if the verb's state has a method Closes that returns true, as for
+// windows and sessions, unless the verb has declared that no record is too late for it (Flexible).
 func (o *OperatorNode) Closes() bool {
 	state, ok := o.Compiled.State.(interface{ Closes() bool })
 	return o.Compiled.ReportsLate || ok && state.Closes() && !o.Compiled.Traits.Pace.Flexible
@@ -36,7 +36,8 @@ func (g *Graph) TTLOf(o *OperatorNode) int64 {
 }
 
 // finalTTL returns the shortest TTL after which results of o become final, or 0 if no TTL does
-// that. inherited is the shortest such TTL of the inputs of o.
+// that. inherited is the shortest such TTL of the inputs of o. If o closes, it always waits for the
+// watermark, which is then what makes its results final.
 func (o *OperatorNode) finalTTL(inherited int64) int64 {
 	if !o.Out.Final || o.Closes() {
 		return 0
@@ -47,7 +48,8 @@ func (o *OperatorNode) finalTTL(inherited int64) int64 {
 // calm returns for how many milliseconds after a change a result of o cannot become final. If a
 // count with a TTL of one hour changes at 9:00, it cannot expire before 10:00. A join that reads
 // the count can therefore match a record of 9:30 at once, without waiting to learn whether the
-// count has expired. An operator without state passes on the time of its input, which is inherited.
+// count has expired. An operator without state returns inherited, the same period for its input.
+// Operators with state other than aggregates and tops promise nothing, and return 0.
 func (o *OperatorNode) calm(inherited int64) int64 {
 	switch {
 	case !o.Keyed:
@@ -66,11 +68,12 @@ func (g *Graph) SortingRole(o *OperatorNode) Role {
 
 	switch {
 	// A lookup never sorts. Neither does a verb that depends on the order of arrival, such as
-	// last(), if its input records replace each other regardless of time. Sorting could put a stale
-	// one last.
+	// last(), if an input record can replace an earlier one that has a later time (Superseding).
+	// Sorting by time would put the replaced record last, and the verb would keep it.
 	case o.looksUp(), needs.Order == pace.ByArrival && g.Merged(o.From).Superseding:
 		return ""
-	// The stage sorts if the TTL is that of a reader, or if it sorts all records anyway.
+	// If o has the stage Order, that stage sorts in two cases: o has no TTL of its own, and sorts
+	// only for an operator downstream, or the stage sorts all records anyway.
 	case o.Order != nil && (needs.TTL == 0 || o.waits() && !o.ordersOnDemand()):
 		return RoleOrder
 	}
@@ -84,8 +87,8 @@ func (g *Graph) addSortingStages() {
 	for i := range g.Operators {
 		o := &g.Operators[i]
 		c := &o.Compiled
-		// With InOrder, the verb leaves sorting to the stage. EmitsAtBarriers means that its
-		// results come out at checkpoints.
+		// With InOrder, the verb leaves sorting to the stage. An aggregate that emits only at
+		// checkpoints (EmitsAtBarriers) gets no stage: its results depend on when those are taken.
 		if o.Demand.Sorted && o.Order == nil && o.Op == Aggregate && c.Time == verb.InOrder && !c.EmitsAtBarriers {
 			in := o.In
 			in.By = o.Out.By

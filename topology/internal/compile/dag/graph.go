@@ -58,14 +58,14 @@ type Graph struct {
 	Names       *scriptnames.Names
 	Upserts     []string
 	NullFilters []string
-	// EveryUpdate is true if no result may wait for a checkpoint, as with at_least_once. Only the
-	// layout of a plan depends on it.
+	// EveryUpdate is true if no result may be held back until a checkpoint, as with at_least_once.
+	// Package netting then does not reduce the changes of a key to the last one in each checkpoint.
 	EveryUpdate bool
 	// NetsCopies lets package netting choose net changes even for a result that only copies the
 	// rows of a source's table; see topology.WithNettedCopies.
 	NetsCopies bool
-	// SQLRules is the version of the translation from SQL. It is only stored; decisions depend on
-	// Settings.
+	// SQLRules is the version of the translation from SQL. Checkpoints record it, but the compiler
+	// decides by Settings alone.
 	SQLRules int
 	Settings written.Settings
 	// Connectors has a digest of the options that decide what each source reads and each sink
@@ -80,15 +80,17 @@ type Graph struct {
 	ExpressionPaths []string
 	// Warnings are those that compiling has found. check.Lint adds the others.
 	Warnings []written.Fault
-	// Marks has the decisions of the rules, by the name of the step. Explanation describes them.
+	// Marks has what the optimizer (package rewrite) has decided, by the name of the step.
+	// Explanation describes those decisions.
 	Marks       map[string]Marks
 	Explanation Explanation
-	// InMillis is an alternative graph that cuts timestamps to milliseconds, or nil; see
-	// check/millis.go. IsInMillis is true in that graph. DigitsMatter is true if the script has
-	// such a form, even one that cannot be applied.
+	// InMillis is an alternative graph that cuts timestamps to milliseconds, for jobs whose state
+	// has no finer ones, or nil; see check/millis.go. IsInMillis is true in that graph.
+	// DigitsMatter is true if the script needs such an alternative, even if it could not be built
+	// and InMillis is nil. topology.CheckDigits then refuses to continue such a job.
 	InMillis                 *Graph
 	IsInMillis, DigitsMatter bool
-	// Shortcuts are those that an attempt may take.
+	// Shortcuts are the cheaper ways to store state that an attempt may use; see shortcuts.go.
 	Shortcuts Shortcuts
 	// Reordered has alternative graphs with other orders of the joins; see check/reordered.go.
 	// JoinOrder identifies each of them, and is empty otherwise.
@@ -99,7 +101,8 @@ type Graph struct {
 	Preferred, MovesOn bool
 	// InKeyOrder is an alternative graph whose lookups keep the order of each Kafka key, or nil;
 	// see check/key_order.go. In that graph, OrderedLookups names the lookups that differ, and
-	// Preferred is true if even a running job takes it.
+	// Preferred is true if a job switches to that graph even though it has state for the other form
+	// of those lookups.
 	InKeyOrder     *Graph
 	OrderedLookups []string
 	// Declined is true in the graph InKeyOrder if an instance never chooses that graph by itself,
@@ -130,7 +133,7 @@ type SourceView struct {
 	node    *SourceNode
 }
 
-// SourceNode adds the fields of the compiler to its view.
+// SourceNode is a SourceView with the fields that only the compiler uses.
 type SourceNode struct {
 	SourceView
 	Stream
@@ -141,20 +144,24 @@ type SourceNode struct {
 	Fill *fill.Input
 	// Rows is nil unless the source is a table.
 	Rows *StageNode
-	// PreloadSetBy names the first join that needs Time.Preload to be true or to be false, and so
-	// has decided it; see check/sides.go.
+	// PreloadSetBy names the first join that requires a certain value of Time.Preload, and so has
+	// set it; see check/sides.go.
 	PreloadSetBy string
 	// Awaited is true for a table that a lookup must have read to its end before it takes records.
 	Awaited bool
-	// Versions is true for time.versions: event_time.
+	// Versions is true for time.versions: event_time. Of two rows that arrive out of order, an
+	// as-of join then keeps the one with the later event time.
 	Versions bool
-	// OrderOnDemand is true for time.order: on_demand.
+	// OrderOnDemand is true for time.order: on_demand; see order.go.
 	OrderOnDemand bool
-	// PartialWindows is true for time.partial_windows: write.
+	// PartialWindows is true for time.partial_windows: write. A window that may have records from
+	// before the source's start then gets a result too.
 	PartialWindows bool
-	// KeepsTimestamps is true for time.timestamp: keep.
+	// KeepsTimestamps is true for time.timestamp: keep. Sinks and expressions then see the Kafka
+	// timestamp instead of the event time.
 	KeepsTimestamps bool
-	// UndatedDeletes is true for time.deletes: partition.
+	// UndatedDeletes is true for time.deletes: partition. A delete then counts from the greatest
+	// event time of its partition, and not from its own timestamp.
 	UndatedDeletes bool
 }
 
@@ -187,7 +194,7 @@ type OperatorView struct {
 	node *OperatorNode
 }
 
-// OperatorNode adds the fields of the compiler to its view.
+// OperatorNode is an OperatorView with the fields that only the compiler uses.
 type OperatorNode struct {
 	OperatorView
 	// Key is the compiled form of OperatorView.Key.
@@ -197,7 +204,8 @@ type OperatorNode struct {
 	KeyValidation, VerbValidation Validation
 	// Op is the relational operation of the verb, such as Project for map.
 	Op Op
-	// Spec has all arguments in Args. It is nil for a branch, and may hold secrets.
+	// Spec is the operator as written, with all arguments in Spec.Args. It may hold secrets, and is
+	// nil if Branch is true.
 	Spec *written.OperatorSpec
 	// Compiled is the verb's result, and Expressions are those that the verb compiled in Scope.
 	Compiled    verb.Compiled
@@ -215,7 +223,8 @@ type OperatorNode struct {
 	// Unpacks is true if the results are a table, but table: false gives the readers a stream of
 	// its new rows and tombstones.
 	Unpacks bool
-	// Branch is true for the node of a branch, which the pipeline file does not list.
+	// Branch is true if the node stands for a named output of a verb such as route, as in from:
+	// split.large. The pipeline file has no operator for it.
 	Branch bool
 	// Numbered is true if an operator downstream needs the index of each result; see Identity.
 	Numbered bool
@@ -236,8 +245,8 @@ type OperatorNode struct {
 	Subtotals *Subtotals
 	// MarksMoves is true if the operator marks each deletion after which the row returns. A top
 	// does so for a row that changes its rank (moves.go), and a join for a result that it replaces
-	// (replacements.go). AwaitsReplacements is true for the operator that holds those of a join
-	// back.
+	// (replacements.go). AwaitsReplacements is true for an operator downstream of such a join that
+	// holds back its result until the replacement has arrived.
 	MarksMoves, AwaitsReplacements bool
 }
 
@@ -261,7 +270,7 @@ type SinkView struct {
 	node *SinkNode
 }
 
-// SinkNode adds the fields of the compiler to its view.
+// SinkNode is a SinkView with the fields that only the compiler uses.
 type SinkNode struct {
 	SinkView
 	// Inputs are the compiled form of SinkView.Inputs.
@@ -271,9 +280,10 @@ type SinkNode struct {
 	CSV *csvtext.Dialect
 	// Encodings is nil unless each topic of Route has its own subjects.
 	Encodings map[string]*encode.Sink
-	// AwaitsMoves is true if the sink holds the deletion of a row that moves in a top.
+	// AwaitsMoves is true if the sink holds back the deletion of a row that only changes its rank in
+	// a top; see moves.go.
 	AwaitsMoves bool
-	// Served is the section view of the sink, which declares the topic for HTTP reads.
+	// Served is the value of the sink's key "view", which declares the topic for HTTP reads.
 	Served verb.Arg
 
 	// destination is nil unless the sink has a destination without a field in SinkView.
@@ -310,7 +320,7 @@ type InputView struct {
 	node *SinkInput
 }
 
-// SinkInput adds the fields of the compiler to its view.
+// SinkInput is an InputView with the fields that only the compiler uses.
 type SinkInput struct {
 	InputView
 	// Key is the compiled form of InputView.Key.

@@ -22,8 +22,8 @@ import (
 
 // Pace tells when the records of a stream come out.
 type Pace struct {
-	// Fixed is true after a source with time.order: always, which is the default. OnDemand is true
-	// downstream of one with time.order: on_demand.
+	// Fixed is true for a source with time.order: always, which is the default, and for the streams
+	// downstream of it. OnDemand is the same for time.order: on_demand. Both can be true.
 	Fixed, OnDemand bool
 	// Waited is true if all records have waited for the watermark, so that sorting delays nothing.
 	Waited bool
@@ -44,7 +44,9 @@ type Pace struct {
 // versions ignore it when they compare operators.
 const OnArrivalSuffix = ", on arrival"
 
-// TimeNeutral is a verb.State whose entries may mean the same with and without event time.
+// TimeNeutral is a verb.State whose entries may mean the same with and without event time. Only
+// such a state can continue after an edit that adds or removes event time (package migrate).
+// AnyOrder also tests for it, to let a verb whose Op is Extension take its input on arrival.
 type TimeNeutral interface {
 	// HasEventTime reports whether the state is that of an input with event time.
 	HasEventTime() bool
@@ -53,13 +55,15 @@ type TimeNeutral interface {
 	WithEventTime(timed bool) verb.State
 }
 
-// AnyOrder reports whether o may take its input on arrival: the pipeline asks for no order, and the
-// verb ends with the same rows in any. It is also true with order: on_demand.
+// AnyOrder reports whether o may take its input on arrival. That is so if the verb ends with the
+// same rows whatever the order of its input, and the operator does not have order: event_time. It
+// is also true if the operator has order: on_demand.
 func (o *OperatorNode) AnyOrder() bool {
 	c := &o.Compiled
 
 	switch {
-	// Without state, there is nothing to decide. A window and order: event_time must sort.
+	// An operator without state never sorts, so it has no choice to make. A verb for which records
+	// can be late (ReportsLate), such as a window, must sort, and so must order: event_time.
 	case !o.Keyed || o.Spec == nil || c.ReportsLate || ordering.InEventTime(o.Spec.Args):
 		return false
 	case o.ordersOnDemand():
@@ -75,8 +79,9 @@ func (o *OperatorNode) AnyOrder() bool {
 		_, neutral := c.State.(TimeNeutral)
 		return neutral && c.MakesTable
 	}
-	// A reader of a table ends with the results of the current rows. A top ends with the best rows,
-	// unless a TTL removes some of them in between.
+	// The final results of an operator that reads a table depend only on the table's current rows.
+	// A top ends with the best rows in any order of input, unless a TTL removes some of them in
+	// between.
 	return o.In.Table || o.Op == TopN && !o.expires()
 }
 
@@ -97,8 +102,8 @@ func (o *OperatorNode) looksUp() bool {
 	if two != nil && two.AwaitsTable {
 		return true
 	}
-	// Among the joins of a stream with a table, only those that read it by time can find a record
-	// late.
+	// A verb without that flag counts too if it joins a stream with a table and reports no late
+	// records. It cannot be reading the table as of a time, because records could then be late.
 	return two != nil && !o.Compiled.ReportsLate && !o.Compiled.MakesTable && o.Sides[verb.Right].Shape.Table
 }
 
@@ -212,7 +217,8 @@ func (o *OperatorNode) chooseStages() {
 }
 
 // IgnoresWatermarks reports whether neither the results of o nor the expiry of its state depend on
-// the watermark. Sources with time.order: on_demand do not hold each other back in such an operator.
+// the watermark. Otherwise a source that is ahead in event time pauses for the other sources of o.
+// An operator that ignores watermarks causes no such pause.
 //
 // That requires on_demand in each source that gives o its event times, and at least one such
 // source. The table of a lookup does not count. Besides, the results must not have waited for the

@@ -9,7 +9,8 @@ import (
 
 // A shape describes the records of a stream: their format, columns and key, and whether they have
 // event time. An operator with from: [a, b] needs one shape for both. If a declares the JSON fields
-// id and price, and b only id, the union declares id. Rows must have the same columns in both.
+// id and price, and b only id, the union declares id. If the records are typed rows instead of
+// JSON, both streams must have the same columns.
 
 // ShapeOf returns the shape of the union of streams that one side of an operator reads.
 func (g *Graph) ShapeOf(streams []string) *format.Shape {
@@ -33,8 +34,8 @@ func (o *OperatorNode) VerbInput(side int) *format.Shape {
 // MergeShapes returns the shape of the union of two streams, or nil if they are incompatible.
 func MergeShapes(a, b *format.Shape) *format.Shape {
 	both := *a
-	// The static types must cover the values of both streams. Same compares everything else that is
-	// merged below.
+	// The static types must cover the values of both streams. If the shapes agree in everything else
+	// (Same), nothing more needs merging.
 	both.Types = a.Types.Or(b.Types)
 	if a.Same(b) {
 		return &both
@@ -51,7 +52,8 @@ func MergeShapes(a, b *format.Shape) *format.Shape {
 	if a.Format != b.Format {
 		return nil
 	}
-	// JSON keeps the fields that both streams declare with one type. Rows must have equal columns.
+	// JSON keeps the fields that both streams declare with one type. In any other format, the
+	// columns must be equal.
 	if a.Format == format.JSON {
 		both.Fields.Columns = slices.DeleteFunc(slices.Clone(a.Fields.Columns),
 			func(column row.Column) bool { return !slices.Contains(b.Fields.Columns, column) })

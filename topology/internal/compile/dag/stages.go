@@ -15,7 +15,7 @@ import (
 //
 //	Order     before the verb; holds records until the watermark, and sorts them by time
 //	Merge     behind a foreign-key join; unites the results for a row's old and new foreign key
-//	Sequence  behind a verb that works on arrival; keeps the due times of each key ascending
+//	Sequence  behind a verb that takes its input unsorted; keeps each key's due times ascending
 //	Rows      last; stores the last result of each key, and so turns the results into a table
 //
 // The stage Rows of the operator total is the step total.rows. Package check adds the stages, in
@@ -34,8 +34,9 @@ type StageNode struct {
 	// In is the shape of the records that the stage receives.
 	In    format.Shape
 	Build func(*verb.Context) (Operator, error)
-	// Dates makes a table store when each row has changed. It is set if a reader gives the rows a
-	// new key, and keeps the latest row of each.
+	// Dates makes the stage Rows store the time and offset of each row's last change. It is set if
+	// a reader gives the rows a new key, and keeps the row that has changed last for each new key.
+	// When that reader is recomputed from the stored rows, only the dates tell which row that is.
 	Dates *stage.Dates
 }
 
@@ -89,12 +90,14 @@ func (s *StageNode) Operator(ctx OperatorContext) (Operator, error) {
 
 	o, err := s.Build(c)
 	s.Dates.Attach(o)
-	// The top before this table stores the rows for it; see ranked.go.
+	// With Borrowed, the verb before this stage is a top, whose state has the same rows. The stage
+	// then uses those and stores no second copy; see ranked.go.
 	if s.State.Borrowed {
 		stage.Borrow(o)
 	}
-	// In a star, several joins of one table share this stage Rows. The stage then also assembles
-	// each result from the answers of those joins; see package runtime/star.
+	// A star is a group of foreign-key joins of one table that run as a unit, and share this stage
+	// Rows. The stage then also assembles each result from the rows that those joins have found; see
+	// package runtime/star.
 	if l := ctx.setup.Star; l != nil {
 		stage.Assemble(o, star.NewHome(l, ctx.Sources))
 	}

@@ -28,15 +28,18 @@ func (o *OperatorNode) Build(ctx OperatorContext) (Operator, error) {
 	c, validates := ctx.verbContext(o.Verb, o.Tables, NewFrame(o.Scope, ctx)), false
 	validator := c.Validator
 	c.Output, c.Timed = o.Out.Fields, o.In.Timed
-	// Unread columns may stay null only if checkpoints store no in-flight records, which an edited
-	// reader might need whole.
+	// PrunedOutput lets the verb leave null the columns that no reader uses. That is safe only with
+	// aligned checkpoints. An unaligned one stores in-flight records, and after an edit a reader
+	// might need the missing columns of those records.
 	if pruned := ctx.setup.PrunedOutput; pruned != nil && ctx.Aligned {
 		c.Output = *pruned
 	}
-	// The cutoff tells which windows have an incomplete input.
+	// The cutoff tells a verb with windows which of them may lack records, such as those that begin
+	// before the start of a source.
 	c.Cutoff = ctx.Cutoffs[o.Name]
-	// A top whose table stores nothing must emit the old rows itself (ranked.go). moves.go and
-	// replacements.go explain the other two flags.
+	// If o.Lends() is true, the stage Rows stores nothing, because the state of the top already has
+	// the rows. The top must then emit the old row of each change itself (ranked.go). moves.go
+	// explains MarksMoves, and replacements.go explains AwaitsReplacements.
 	c.OldRows, c.MarksMoves = o.Lends(), ctx.setup.MarksMoves
 	c.AwaitsReplacements = ctx.setup.AwaitsReplacements
 	// A verb that asks for the validator runs it itself. Any other gets a separate validation
@@ -45,7 +48,7 @@ func (o *OperatorNode) Build(ctx OperatorContext) (Operator, error) {
 		validates = true
 		return validator()
 	}
-	// Each makes an operator of a function that handles one record.
+	// A verb calls c.Each to turn a function that handles one record into an operator.
 	c.Each = func(apply step.Func) *step.Each {
 		if o.Keyed {
 			apply = keyRequired{apply}
@@ -68,7 +71,8 @@ func (o *OperatorNode) Build(ctx OperatorContext) (Operator, error) {
 	case validates || ctx.setup.Validation == ValidateNone:
 		return operator, nil
 	}
-	// A separate validation cannot know which records the verb will drop, so it validates all.
+	// The verb does not validate its input, so a step in front of it does. That step cannot know
+	// which records the verb will drop, so it validates all of them.
 	ctx.setup.Validation = ValidateAll
 	return validateBefore(operator, ctx.each(step.Keep{}, NewFrame(expression.NewScope(o.In), ctx))), nil
 }
@@ -77,8 +81,9 @@ func (o *OperatorNode) Build(ctx OperatorContext) (Operator, error) {
 // lists the state tables that it may open, and f is the frame for its expressions.
 func (ctx *OperatorContext) verbContext(kind string, specs []verb.TableSpec, f *expression.Frame) *verb.Context {
 	var paced pace.Step
-	// A step can tell a backlog from live input only if it learns how far Kafka has been read
-	// (Fronts). With the zero pace.Step, it sorts no backlog.
+	// Some steps, such as those with a TTL, sort a backlog by time but take live records on
+	// arrival. They can tell the two apart only if watermarks also say how far Kafka has been read
+	// (Fronts). Otherwise paced stays zero, and they take all records on arrival.
 	if ctx.Fronts {
 		paced = ctx.setup.Pace
 		paced.WithoutKafka = ctx.WithoutKafka
@@ -214,8 +219,8 @@ func NewFrame(scope *expression.Scope, ctx OperatorContext) *expression.Frame {
 		}
 		return ctx.TopicName(source)
 	})
-	// General turns the fast paths of expressions off. Otherwise, the steps share one scan of each
-	// JSON value.
+	// setup.General is true if the fast paths of expressions are off, as with optimizer.rules:
+	// false. With the fast paths, the steps share one scan of each JSON value.
 	if ctx.setup.General {
 		fastpath.Of(f).TurnOff()
 	} else {
@@ -237,7 +242,8 @@ func EnsureGroup(r *record.Record, groups int) record.KeyGroup {
 	return r.Group
 }
 
-// CombinerContext returns what the combiner of o is built with. A combiner has no tables.
+// CombinerContext returns the context for building the combiner of o, the step that pre-aggregates
+// records before they are sent to the subtask of their key. A combiner has no state tables.
 func CombinerContext(ctx OperatorContext, o *OperatorNode) *verb.Context {
 	return ctx.verbContext(o.Verb, nil, NewFrame(o.Scope, ctx))
 }

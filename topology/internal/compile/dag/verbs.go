@@ -47,7 +47,7 @@ type registration struct {
 
 // registrations lists the verbs of every binary, in the order of the reference page.
 func registrations(functions []invoke.Function) []registration {
-	// Extend adds windows to the verb aggregate.
+	// The verb aggregate gets its windows from package windowed.
 	aggregation := windowed.Extend(aggregate.Verb())
 	return []registration{
 		{filter.Verb(), Filter},
@@ -83,7 +83,8 @@ func builtIn(functions []invoke.Function) (verbs []verb.Verb) {
 	return verbs
 }
 
-// Building the definitions costs more than most of their uses, so lookups share these read-only ones.
+// Building the definitions is expensive, so functions that only read them, such as OpOf and Find,
+// share these copies.
 var (
 	sharedRegistrations = sync.OnceValue(func() []registration { return registrations(nil) })
 	sharedVerbs         = sync.OnceValue(func() []verb.Verb { return builtIn(nil) })
@@ -175,9 +176,9 @@ func (r *Registry) readOnlyVerbs() []verb.Verb {
 	return r.all
 }
 
-// reservedVerbs are the built-in verbs that no added verb can replace: those of release 049076b.
-// The list must not grow, because programs could use the name of any later verb before that verb
-// existed.
+// reservedVerbs are the built-in verbs that no added verb can replace: those that Weir 0.2.0 had.
+// The list must not grow. A Go program may have given its own verb the name of a built-in verb that
+// came later, and reserving that name would break the program.
 var reservedVerbs = strings.Fields("filter map set flat_map route aggregate deduplicate join top process call")
 
 // Replaces reports whether an added verb displaces the built-in verb called name. It does so by

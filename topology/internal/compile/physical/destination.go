@@ -28,8 +28,8 @@ import (
 
 // Destination is the step or output that in-flight records are addressed to. Its name is the same
 // in every plan of a pipeline. The edges before it are not, because the number of subtasks decides
-// which consumers of a stream share an edge. A changed pipeline has the same name only if it can
-// process the records.
+// which consumers of a stream share an edge. After an edit of the pipeline, a step keeps its
+// destination name only if it can still process the records.
 type Destination struct {
 	Name   string
 	Target Target
@@ -41,8 +41,8 @@ type Destination struct {
 	columns *keyed.Reshaping
 	// convert is nil if the stored values fit the step. The pointer keeps a Destination comparable.
 	convert *func(stored []byte) ([]byte, error)
-	// former is set if the stored rows come from the top of an old release; see
-	// destination_ranked.go. That conversion runs before convert.
+	// former is set if the stored rows are results of a top-N in the encoding of an old release;
+	// see destination_ranked.go. That conversion runs before convert.
 	former *packed.FormerRows
 }
 
@@ -97,10 +97,16 @@ func (p *Plan) Destinations(targets []Target) (names []string) {
 // Destination looks up a destination by name. ok is false if the plan lacks it, or if it cannot
 // have in-flight records. Chain 0 is fed directly by the sources, so its only in-flight records are
 // those that wait for a retry.
+//
+// A prefix or a suffix of name marks records that need special treatment:
+//   - Held errors: failures of table rows, to which on_error applies only if the row is not
+//     replaced before the checkpoint (package failing).
+//   - The results of a top-N in the encoding of an old release.
+//   - Partial results of a combiner.
+//   - Records whose step gains or loses event time in an edit.
+//   - Records of an old release, which made one call for SELECT token(), token(), and so lack the
+//     column of the second call.
 func (p *Plan) Destination(name string) (d Destination, ok bool) {
-	// A prefix or a suffix marks records that need more than a plain lookup: held errors, the rows
-	// of an old top-N, partial results, records whose step gains or loses event time, and those
-	// that lack the result of a repeated call.
 	if strings.HasPrefix(name, ErrorsPrefix) {
 		return p.errorsDestination(name), true
 	}
@@ -177,9 +183,9 @@ func (d *Destination) Subtask(r *record.Record) (subtask int, sure bool) {
 const PartialsPrefix = "partial results "
 
 // DestinationsOf returns the names under which a checkpoint stores some records for targets.
-// Partial results of a combiner get a name that only a step which can merge them has. Held errors,
-// which are those of table rows that may yet be replaced, have a name of their own too; see
-// destination_errors.go.
+// If the records include partial results of a combiner, the name gets the prefix Step.partials. A
+// restore then gives them only to a step that can merge that format. Held errors (see
+// Plan.Destination) have a name of their own too; see destination_errors.go.
 func (p *Plan) DestinationsOf(targets []Target, records []record.Record) []string {
 	if failing.IsStored(records) {
 		return []string{p.errorsName(targets[0].Index)}

@@ -51,14 +51,16 @@ type Plan struct {
 	// OutputsInherited is true if the outputs may have rows from another job, from dropped state,
 	// or from a run without transactions.
 	OutputsInherited bool
-	// Unmerged makes each change of a table reach its readers. The job sets it before it builds the
-	// steps, to find the input record behind an error.
+	// Unmerged keeps steps from merging successive changes of a row into one. An error in a merged
+	// change names no input record, so the job then repeats the attempt with Unmerged to find that
+	// record. The job sets it before it builds the steps.
 	Unmerged bool
 	// Files has the table of each source with a file. The job sets it before it builds the steps.
 	Files map[string]*filetable.Table
 
-	// The next four fields hold the job's history; see key_rules.go. shortcuts and layOut are
-	// explained in shortcuts.go.
+	// The next four fields hold facts about the stored state that the pipeline alone does not tell,
+	// such as an old key form or a column that old rows lack. The restore sets them; see key_rules.go.
+	// shortcuts and layOut are explained in shortcuts.go.
 	keyRules  *dag.KeyRules
 	forms     dag.StateForms
 	lacking   blueprint.Lacking
@@ -94,9 +96,11 @@ type Source struct {
 	// Filled is true if the job itself writes a fixed set of rows to the topic once
 	// (dag.SourceNode.Fill). The topic then has all its records before the job reads it.
 	Filled bool
-	// DatesDeletes is true if a tombstone without an event time is due at its own timestamp.
+	// DatesDeletes is true if a tombstone, which has no field with an event time, takes effect at its
+	// Kafka timestamp. Otherwise it gets the greatest event time of its partition.
 	DatesDeletes bool
-	// Writers names the sources from whose records the job itself writes Topic.
+	// Writers is set if the job reads its own output, that is, if one of its sinks writes Topic. It
+	// names the sources whose records reach that sink.
 	Writers []string
 }
 
@@ -137,18 +141,20 @@ type Step struct {
 	// for records without a source, such as those emitted at a checkpoint. One element for each
 	// source follows.
 	Rejections []Rejection
-	// Timed is true if the operator implements Timed and is given watermarks.
+	// Timed is true if the operator implements dag.Timed and is given watermarks.
 	Timed bool
 	// EventTime is true if the results have event time.
 	EventTime bool
 	// Lates tells how to handle a late record, in the order of Rejections.
 	Lates []Rejection
-	// FunctionError, unless it is nil, replaces Rejections for the errors of the function of apply.
+	// FunctionError, unless it is nil, replaces Rejections for the errors of the user's function
+	// that the verb apply calls.
 	FunctionError *Rejection
 	// Async is true if the operator implements verb.Async. The step is then the first of its chain,
 	// and the only one that the chain's inputs lead to.
 	Async bool
-	// Retries is true if the operator uses a verb.Retrier. Records can then wait for it in any chain.
+	// Retries is true if the operator can pause its step for a retry (verb.Retrier). Records then
+	// wait in front of the step, so it can have in-flight records even in chain 0.
 	Retries bool
 	// Gated is true if the operator implements dag.Gated: it may have to wait for something before
 	// it can process a batch. The step is then the only target of a source.
@@ -166,8 +172,8 @@ type Step struct {
 	Lookup LookupPart
 
 	// partials identifies the format of the partial results that the step can take from a combiner.
-	// A checkpoint puts it before the name under which it stores those in flight; see
-	// DestinationsOf. It is empty if the operator takes none.
+	// A checkpoint stores in-flight partial results under a name with this prefix, so that a restore
+	// notices a changed format; see DestinationsOf. It is empty if the operator takes none.
 	partials string
 	// passive is true if nothing in the step waits for the watermark, although it may be Timed.
 	passive bool
@@ -219,8 +225,8 @@ type Rejection struct {
 	// FailingSources names the sources whose on_error makes the policy Fail, with commas between
 	// them. It is set only for results that no single record caused.
 	FailingSources string
-	// LeftToCopy is true if the step runs twice, and its other copy reports the record. The policy
-	// is then Drop.
+	// LeftToCopy is true if the plan has two copies of the step, which get the same records, and the
+	// other copy applies on_error. The policy here is then Drop, so that a record is reported once.
 	LeftToCopy bool
 }
 
@@ -269,15 +275,17 @@ type Output struct {
 	Owner []int32
 	// DeadLetter is true if the output gets only rejected records.
 	DeadLetter bool
-	// Former is true if the pipeline no longer writes the topic. It gets only the records that were waiting for it.
+	// Former is true if the pipeline no longer writes the topic. The output then gets only the
+	// records for that topic that were still in the job when the pipeline was edited.
 	Former bool
 	// Netted is true if all sinks of the topic write only the last change of a key in each
 	// checkpoint.
 	Netted bool
 	// Tombstones tells which tombstones wait, unless Netted is true.
 	Tombstones deletion.Hold
-	// Announces is true if each waiting tombstone is also written at once, marked as provisional. A
-	// database may need the order between different keys.
+	// Announces is true if each waiting tombstone is also written at once, marked as provisional.
+	// That is for a topic that feeds a database, which may need a deletion to come before later
+	// changes of other keys; see package deletion.
 	Announces bool
 	// Refusals has an entry for each chain that writes results here.
 	Refusals []Refusal
@@ -329,6 +337,7 @@ type Target struct {
 // NoSource is the source index of results that no single record caused.
 const NoSource = -1
 
-// Forms returns the choices about stored state that the pipeline does not determine, such as the
-// tables that keep their Kafka keys. The steps read them when they are built.
+// Forms tells the steps about stored state that cannot be converted to what the pipeline would
+// store today. An example is a table whose rows are stored under their Kafka keys, although its
+// source now has a primary_key. The restore fills it in, and the steps read it when they are built.
 func (p *Plan) Forms() *dag.StateForms { return &p.forms }

@@ -17,7 +17,9 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// This file has the SQL functions that encode, decode or hash a string or BYTES.
+// This file has the SQL functions that encode, decode or hash a string or BYTES. In the table,
+// plain builds a function that gives null for a null argument, and overData lets a function of
+// strings take BYTES too.
 
 var encodings = map[string]builder{
 	"ASCII": plain(firstByte), "CHR": plain(character), "BIN": plain(binaryDigits), "HEX": overData(plain(hexDigits)),

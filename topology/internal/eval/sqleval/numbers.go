@@ -58,8 +58,9 @@ var trigonometry = map[string]builder{
 
 var zero = row.OfInt(0)
 
-// body returns the body of the call e. A result that is a time comes from adding or subtracting an
-// interval. A sign, as in -x, is computed as 0 - x.
+// body returns the function that computes the call e of this operator. If the result is a time, the
+// call adds or subtracts an interval, which shift does. The unary forms, such as -x, are computed
+// with 0 as the left operand.
 func (o operator) body(e *expr.Expr) body {
 	switch {
 	case e.Type.IsTemporal():
@@ -109,9 +110,10 @@ func divideInts(a, b int64) (int64, error) {
 	return a / b, nil
 }
 
-// divideDecimals returns a / b with many more places than any type has, by first giving a that
-// many. The caller rounds the quotient again, to the scale of its type. Rounding twice could go
-// wrong only after a long run of nines, and a divisor of n digits cannot give a run of more than n.
+// divideDecimals returns a / b with many more decimal places than any type has. It gets them by
+// padding a with zeros before the division. The caller rounds the quotient again, to the scale of
+// its type. Rounding twice could go wrong only after a long run of nines, and a divisor of n digits
+// cannot give a run of more than n.
 func divideDecimals(a, b []byte) ([]byte, error) {
 	a, err := decimal.Round(a, 2*types.MaxPrecision+2, decimal.Down)
 	if err != nil {
@@ -149,7 +151,9 @@ func rounding(mode decimal.Rounding, toWhole func(float64) float64) builder {
 				return null, fmt.Errorf("%s cannot keep %d places, expected -%d to %[3]d", e.Name, places, types.MaxPrecision)
 			}
 			if x := v[0]; x.Kind() == row.IsFloat {
-				// A decimal cannot hold the extremes, and they have no digit at any valid place.
+				// function.Round computes with decimals, which cannot hold a very small or very
+				// large float. Such a float has no significant digit within the allowed places, so
+				// rounding it to a whole number is enough.
 				if size := math.Abs(x.Float()); places == 0 || size < 1e-60 || size > 1e60 {
 					return finite(toWhole(x.Float()))
 				}

@@ -77,7 +77,9 @@ func zoneAdvice(e *expr.Expr) string {
 	return offsets + "; to read the name of a zone, replace it by its offset, as in REPLACE(text, 'UTC', '+0000')"
 }
 
-// hasOldPatterns reports whether Flink computes e with SimpleDateFormat, where S and u differ.
+// hasOldPatterns reports whether Flink computes e with Java's SimpleDateFormat instead of
+// DateTimeFormatter. In that class, u is the day of the week and not the year, and S is a number of
+// milliseconds and not a fraction of a second.
 func hasOldPatterns(e *expr.Expr) bool { return isCall(e, "FROM_UNIXTIME", "UNIX_TIMESTAMP") }
 
 // isFraction reports whether piece is one of S to SSSSSSSSS, the digits of a fraction of a second.
@@ -121,9 +123,10 @@ func orNull(b builder) builder {
 // fallback gives the result of a function that cannot read its first argument.
 type fallback func(argument row.Value, cause error) (row.Value, error)
 
-// orElse wraps the function that b builds. Where it fails on its first argument, otherwise gives
-// the result. The wrapper computes that argument itself and passes it on the frame's stack, so that
-// an error in computing it is not taken for a failure of the function.
+// orElse wraps the function that b builds. If that function fails on its first argument, the
+// wrapper returns the result of the callback otherwise. The wrapper computes that argument itself
+// and passes it on the frame's stack, so that an error in computing it is not taken for a failure
+// of the function.
 func orElse(b builder, otherwise fallback) builder {
 	return func(e *expr.Expr, args []Eval) (Eval, error) {
 		computed := func(f *Frame) (row.Value, error) { return f.stack[len(f.stack)-1], nil }

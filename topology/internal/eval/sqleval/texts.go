@@ -31,7 +31,8 @@ var errTooLong = errors.New("the string would be longer than 16MiB")
 
 func length(text []byte) int64 { return int64(utf8.RuneCount(text)) }
 
-// cut splits text after n code points, or at the nearer end.
+// cut splits text after n code points. before is empty if n is not positive, and after is empty if
+// text has at most n code points.
 func cut(text []byte, n int64) (before, after []byte) {
 	at := 0
 	for ; n > 0 && at < len(text); n-- {

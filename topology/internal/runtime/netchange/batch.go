@@ -12,14 +12,16 @@ import (
 // barrier causes downstream.
 const changeBytes = 2 << 20
 
-// Batch holds the last record of each key that has changed recently. It only saves work, so it has
-// no state. Its owner takes the oldest records while it is full, and all of them at a barrier.
+// Batch holds the last record of each key that has changed recently. That saves the work of
+// processing the earlier ones downstream. The owner must release the oldest records while the Batch
+// is full, and all of them at a barrier, because no checkpoint stores a Batch.
 type Batch struct {
 	operator
 	limit int
 }
 
-// NewBatch returns an empty Batch that is full beyond limit bytes. sources is Options.Sources.
+// NewBatch returns an empty Batch that is full beyond limit bytes. sources has the names of the
+// job's sources, indexed by record.Record.Source.
 func NewBatch(sources []string, limit int) *Batch {
 	const neverSpills = math.MaxInt / 4
 	return &Batch{operator{opts: Options{Sources: sources}, held: newBuffer(neverSpills, nil, 0)}, limit}
@@ -62,9 +64,9 @@ type changeBatch struct {
 	passesInserts bool
 }
 
-// NewChangeBatch returns an operator that merges the changes of a table whose rows are input
-// records. A merged change keeps the partition and offset of the last one, which has brought its
-// row.
+// NewChangeBatch returns an operator that merges the successive changes of each key of a table.
+// Each row of that table must be one input record, as in a table that a source reads. A merged
+// change keeps the partition and offset of the last change, since its new row is that record.
 //
 // With passesInserts, a new row does not wait. That serves the right side of a join, whose left
 // rows would otherwise first be joined without the new row.
@@ -82,7 +84,8 @@ func (m *changeBatch) hold(r *record.Record) (passes bool, err error) {
 		return true, nil
 	}
 
-	when, err := m.combine(nil, &at, r) // it needs a batch only for a routed table
+	// combine writes to its batch only if Options.Routed is set, which it never is here.
+	when, err := m.combine(nil, &at, r)
 	if err != nil {
 		return false, err
 	}

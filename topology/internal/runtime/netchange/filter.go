@@ -11,8 +11,9 @@ const filterWords = 1 << 16
 
 var filterSeed = maphash.MakeSeed()
 
-// keyFilter is a Bloom filter in which a key has three bits of one word. It takes no memory before
-// the first key.
+// keyFilter is a Bloom filter of the keys whose held changes were moved from memory to a state
+// table (see the type spill). It saves the lookup in that table for most other keys. Each key sets
+// three bits of one word. The filter takes no memory until the first key is added.
 type keyFilter struct {
 	words *[filterWords]uint64
 	// added counts the calls of add since the words were last cleared.

@@ -14,7 +14,7 @@ import (
 )
 
 // With a key, the function has state and timers. For each record and each timer, the handler loads
-// the key, calls the function, applies its effects and saves the key.
+// the key's state and timers, calls the function, applies its effects and saves them again.
 //
 // With the option retry, a key is held while one of its events waits for another try; see retry.go.
 // A wake-up is a call of Timer, which tells the handler to look at the timers of a key. It can be
@@ -45,13 +45,14 @@ func newKeyed(v invoker, state *managed.State, policy *retry.Policy) (_ verb.Ope
 	return &retrying{Operator: o, handler: h}, nil
 }
 
-// Ahead implements step.Ahead.
+// Ahead implements step.Ahead. It prefetches the state of the keys of upcoming records.
 func (h *handler) Ahead(records []record.Record) int { return h.store.Ahead(records) }
 
 // Record implements keyed.Handler. If the key is or becomes held, r waits among the events of that
 // key. If the whole operator pauses, r is repeated afterwards.
 func (h *handler) Record(c *keyed.Call, r *record.Record) error {
-	// Identifying the event needs the origin of r, which Detach stores in the record.
+	// After a flat_map, several records share one offset, so the ID of the event includes the index
+	// of r among them (Numbered). That index is part of r's origin, which Detach stores in r.
 	if h.events.Numbered() {
 		c.Detach(r)
 	}
@@ -67,7 +68,9 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 		c.Detach(r)
 		return h.held.Append(h.held.Find(c.Key), r)
 	case h.ctx.Timed && errors.Is(err, keyed.ErrPaused):
-		c.Resume([]byte(managed.Postponed)) // the record returns to the queue
+		// With event time, r may come from the queue in which keyed.Operator sorts its input, so
+		// ErrPaused cannot hand it back to the subtask. Resume asks for the same call again instead.
+		c.Resume([]byte(managed.Postponed))
 		return nil
 	}
 	return err

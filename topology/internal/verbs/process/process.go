@@ -20,8 +20,8 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Verb returns the definition for a program with the given functions. The verb shares the options
-// ttl and ttl_time with aggregate.
+// Verb returns the definition for a program with the given functions. aggregate is the verb of that
+// name, from which the definitions of the options ttl and ttl_time are copied.
 func Verb(functions []invoke.Function, aggregate *verb.Verb) verb.Verb {
 	return verb.Verb{
 		Property: verb.Property{
@@ -90,8 +90,8 @@ type invoker struct {
 	// held has the keys whose events wait for a retry. It is nil unless the operator has the option
 	// retry.
 	held *retry.Keys
-	// retries is true if the operator has paused since the last invocation began. The next
-	// invocation then tells whether the outage is over.
+	// retries is true if the operator has paused since the last invocation began. If the next
+	// invocation does not pause again, the cause of the pause is gone; see recovered.
 	retries bool
 }
 
@@ -108,8 +108,9 @@ func (v *invoker) invoke() (err error) {
 	switch err := v.function(&v.event, &v.effects); {
 	case err == nil:
 		return v.branches.Check(v.effects.Results)
-	// A retry pauses the operator, unless it holds only its key, which handler.handle arranges.
-	// Without a Retrier nothing can wait, so the request counts as an ordinary error.
+	// A request for a retry pauses the operator through ctx.Retrier. If there is no Retrier, the
+	// request counts as an ordinary error. A request that holds only its key is returned too, and
+	// handler.handle then holds the key.
 	case errors.Is(err, invoke.ErrRetry) && v.ctx.Retrier != nil && !v.holdsKey(err):
 		return v.pause(err)
 	default:
@@ -122,7 +123,8 @@ func (v *invoker) holdsKey(err error) bool {
 	return v.held != nil && errors.Is(err, invoke.ErrRetryKey)
 }
 
-// pause makes the whole step wait. It returns keyed.ErrPaused, unless the job cannot wait.
+// pause makes the whole step wait. It returns keyed.ErrPaused. If there is no Retrier, or the
+// Retrier refuses to wait, as in a test, it returns an error that ends the attempt or the job.
 func (v *invoker) pause(cause error) error {
 	if v.ctx.Retrier == nil {
 		return step.Fatal(cause)
@@ -133,7 +135,8 @@ func (v *invoker) pause(cause error) error {
 
 func (v *invoker) paused() bool { return v.ctx.Retrier != nil && v.ctx.Retrier.Paused() }
 
-// recovered ends the outage, unless the function has asked for another retry.
+// recovered runs after the first invocation that follows a pause. It tells the Retrier that the
+// operator works again, unless that invocation has paused too.
 func (v *invoker) recovered() {
 	if !v.retries {
 		v.ctx.Retrier.Recovered()

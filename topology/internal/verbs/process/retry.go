@@ -13,7 +13,7 @@ import (
 
 // With the option retry, a function can ask to get an event again later. The event's key is then
 // held: that event and all later ones of the key wait in the state, while other keys go on. This
-// file tries the waiting events when their pause is over. Package retry stores them.
+// file tries the waiting events when their retry delay is over. Package retry stores them.
 
 // partEvents is the number of waiting events that are handled between two chances for a barrier.
 const partEvents = 4096
@@ -31,8 +31,9 @@ type retrying struct {
 }
 
 // ProcessPart implements topology.Parted. Once retry.max_waiting is reached, the operator pauses
-// its step, and the subtask does not call Advance for a paused step. So the tries that make room
-// happen here. If there were any, b has their results, and all input records are returned as rest.
+// its step, and the subtask does not call Advance for a paused step. The waiting events would
+// then never be tried again, so ProcessPart tries them itself. If it has tried any, b has their
+// results, and all input records are returned as rest.
 func (o *retrying) ProcessPart(b *record.Batch, bytes int) (rest []record.Record, err error) {
 	if o.handler.held.Full() {
 		rest, b.Records = b.Records, nil
@@ -68,8 +69,9 @@ func (o *retrying) Barrier(n record.CheckpointID, b *record.Batch) (more bool, e
 	return o.Operator.Barrier(n, b)
 }
 
-// release tries some events whose pause is over, and returns their number. It stops when the
-// results are enough for one part, or if the function pauses the whole operator.
+// release tries the events whose retry delay is over, and returns how many it has tried. It stops
+// after partEvents events, when the results are so large that they should be passed on first, or if
+// the function pauses the whole operator.
 func (o *retrying) release(b *record.Batch) (events int, err error) {
 	h := o.handler
 	err = o.Later(b, func(c *keyed.Call) error {

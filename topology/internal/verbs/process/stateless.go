@@ -10,7 +10,8 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
-// stateless runs a function in an operator without key. It implements topology.Parted.
+// stateless runs a function in an operator without key. It implements topology.Parted, so it can
+// stop in the middle of a batch and hand the remaining records back.
 type stateless struct {
 	invoker
 	validator *step.Validator
@@ -62,6 +63,7 @@ func (s *stateless) handle(b *record.Batch, r *record.Record) error {
 	if err := s.events.Read(&s.event, b, r); err != nil {
 		return err
 	}
+	// Now is the record's time if the input has event time, and the wall clock otherwise.
 	s.event.Now = keyed.TimeOf(r)
 	if !s.ctx.Timed {
 		s.event.Now = s.ctx.Now().UnixMilli()
@@ -69,7 +71,9 @@ func (s *stateless) handle(b *record.Batch, r *record.Record) error {
 	if err := s.invoke(); err != nil {
 		return err
 	}
-	return step.Stop(managed.RefuseState(&s.effects)) // the pipeline is at fault, not the record
+	// This is nil unless the function has set state or a timer. That is a mistake in the pipeline and
+	// not in the record, so Stop keeps on_error from applying.
+	return step.Stop(managed.RefuseState(&s.effects))
 }
 
 // Barrier implements verb.Operator.

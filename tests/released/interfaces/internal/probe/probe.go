@@ -2,10 +2,10 @@
 // pipeline schema. Every field of the served documents is set, so optional JSON fields and conditional
 // metrics appear too.
 //
-// The tests call the package in the working tree, and TestRecordRelease compiles it into a release.
-// It therefore imports only public packages. Each file named with_FEATURE.go has a function that
-// needs a later release than the first. The recorder leaves it empty for a release without the
-// feature.
+// The tests call the package in the working tree, and TestRecordRelease compiles it into an earlier
+// release of Weir. It therefore imports only public packages. Each file named with_FEATURE.go has a
+// function that uses a feature which the first release lacks. For a release without that feature,
+// TestRecordRelease replaces the function by an empty one.
 package probe
 
 import (
@@ -42,7 +42,9 @@ type setup struct {
 	status  admin.Status
 	// requests have a method, a path and an optional body.
 	requests []string
-	// causes are the causes of notices. The metrics leave out one that the version does not know.
+	// causes has the names of the kinds of notices. A notice is a counted event in the status, such
+	// as a dropped record. The names must be real ones, because the metrics leave out a cause that
+	// the release does not know.
 	causes []string
 }
 
@@ -50,7 +52,8 @@ type setup struct {
 // are the causes of the notices in its status.
 func newSetup(causes []string) *setup {
 	s := &setup{status: filled[admin.Status](), causes: causes}
-	// Metrics of savepoints and of the running job come from different entries.
+	// An entry of Inputs describes either the running job or, if Savepoint is set, a savepoint. The
+	// two kinds give different metrics, so the status needs one of each.
 	s.status.Inputs = append(s.status.Inputs, s.status.Inputs[0])
 	s.status.Inputs[1].Savepoint = ""
 
