@@ -15,7 +15,7 @@ import (
 // only during an update, or after a crash in one.
 type notedList[T comparable] []T
 
-// validate implements document. Any list is valid.
+// validate implements document.
 func (notedList[T]) validate() error { return nil }
 
 // readList returns the elements of all lists in notes, each once.

@@ -83,9 +83,9 @@ func (c columns) refine(record *schema.Type) {
 // keyOf returns the key for a row, which may be nil. A key column normally takes its value from the
 // row, and values.keyPart makes one up if the row lacks it.
 //
-// If the source is a table, values.keyPart provides every key column of a known type, and keyOf
-// writes that value into the row too. The keys of a table thus cycle through the values that the
-// fields of other sources have, so that joins match.
+// If the source is a table, values.keyPart provides every key column of a known type. If the row
+// has that column too, it gets the same value. The keys of a table thus cycle through the values
+// that the fields of other sources have, so that joins match.
 func (c columns) keyOf(row map[string]any, v *values) ([]byte, error) {
 	key := map[string]any{}
 	for i, name := range slices.Sorted(maps.Keys(c.key)) {

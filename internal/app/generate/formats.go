@@ -30,7 +30,7 @@ func (s *Source) marshal(value any) ([]byte, error) {
 func (s *Source) csvRow(row map[string]any) []byte {
 	dialect := s.options.Get("csv")
 	separator := cmp.Or(dialect.Get("separator").Text, ",")
-	if len(separator) > 1 { // the only separator that is not written as one character is "tab"
+	if len(separator) > 1 { // only the tab has longer spellings: tab and \t
 		separator = "\t"
 	}
 
