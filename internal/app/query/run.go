@@ -243,8 +243,8 @@ func (e *execution) round(ctx context.Context, due bool) error {
 }
 
 // refresh shows the rows so far, the progress, and the warnings about records that were left out. A
-// result that is redrawn in place on a terminal includes all three. Any other live query prints the warnings
-// whenever a new step or cause appears among them.
+// result that is redrawn in place on a terminal includes all three. Any other live query prints the
+// warnings whenever a new step or cause appears among them.
 func (e *execution) refresh() error {
 	defer func() { e.shown = time.Now() }()
 	progress, behind := e.feed.progress()

@@ -41,6 +41,7 @@ type converter struct {
 	// be part of a column's name, so a value that is no object is copied.
 	guessed bool
 	// lenient marks a decimal of Options.Lenient, whose invalid values are copied and do not fail.
+	// Base64 that cannot be converted still fails; see appendDecimalOrCopy.
 	lenient bool
 	// ambiguous calls Options.Ambiguous. It may be nil.
 	ambiguous func()

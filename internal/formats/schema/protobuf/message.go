@@ -85,9 +85,9 @@ func each[T any](list interface {
 	}
 }
 
-// At implements schema.Schema. The indexes are the path that follows the schema ID in a record: [1,
-// 0] is the first message nested in the second top-level message. An empty path selects the first
-// top-level message.
+// At implements schema.Schema. The indexes are the path that follows the schema ID in a record:
+// [1, 0] is the first message nested in the second top-level message. An empty path selects the
+// first top-level message.
 func (f *file) At(indexes []int) (schema.Message, error) {
 	if len(indexes) == 0 {
 		indexes = []int{0}

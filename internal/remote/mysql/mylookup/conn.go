@@ -30,7 +30,8 @@ type conn struct {
 	// columns has a converter for each of fields, and key has those of the key's columns.
 	key, columns []column
 	// prepared has the statements by their text. They stay prepared until the session ends. There
-	// are few, because query needs only one for each power of two up to statementKeys.
+	// are at most eight: query needs one for each power of two up to statementKeys, and failsAlone
+	// needs one for its sample.
 	prepared map[string]*sql.Stmt
 }
 
