@@ -12,6 +12,9 @@ import (
 
 // This file runs the asynchronous step of a chain, which calls a service and emits its results when
 // the replies arrive. See "Asynchronous steps" in doc.go.
+//
+// A chain is parked if a graceful stop has given up waiting for its replies. The step then does no
+// more work, and the final checkpoint stores its unanswered records (park.go).
 
 // attachAsync makes the operator of step i the asynchronous one of its chain. The planner has put it
 // at the start of that chain.
@@ -23,7 +26,9 @@ func attachAsync(s *Subtask, i int) {
 	}
 }
 
-// announceStop tells c and its asynchronous step that the final barrier is on its way.
+// announceStop tells c that the final barrier is on its way. That barrier cannot overtake records,
+// so it would be stuck behind those that a full step does not take. A step with the method
+// PrepareStop therefore ends its retries and lifts its limit of waiting records.
 func (c *chain) announceStop(cp *checkpoint) {
 	c.final = cp
 	if o, ok := c.async.(interface{ PrepareStop() }); ok {
@@ -36,16 +41,18 @@ func (c *chain) asyncFull() bool { return c.callsAtLimit() || c.roundAwaitsRepli
 
 func (c *chain) callsAtLimit() bool { return c.async != nil && (c.parked || c.async.Full()) }
 
-// roundAwaitsReplies reports whether c takes no records because a round of lookups waits for the
-// replies of its asynchronous step; see passRound.
+// roundAwaitsReplies reports whether c takes no records because a round waits for the replies of
+// its asynchronous step. A round is a numbered wait of a lookup's stream for its table to be
+// current; see lookups.go and passRound.
 func (c *chain) roundAwaitsReplies() bool {
 	return c.awaitedRound > c.answeredRound && c.asyncBusy() && time.Since(c.awaitedSince) < rounds.Patience
 }
 
-// passRound takes the round of lookups that has arrived at the asynchronous step of c, and returns
-// the last round that may pass it. A round promises that all earlier changes of a table have passed
-// (lookups.go), so it waits until the step has its replies. Meanwhile the chain takes no further
-// records, for at most rounds.Patience, because a busy step might otherwise never finish.
+// passRound takes the number of the round that has arrived at the asynchronous step of c, and
+// returns the last round that may pass it. A round promises that all earlier changes of a table
+// have passed (lookups.go), so it waits until the step has its replies. A step that kept getting
+// new records might never have all its replies. So the chain takes no further records meanwhile,
+// for at most rounds.Patience.
 func (c *chain) passRound(arrived int64) int64 {
 	if arrived > c.awaitedRound {
 		c.awaitedRound, c.awaitedSince = arrived, time.Now()
@@ -75,8 +82,8 @@ func awaitsOutage(s *Subtask, c *chain) bool {
 }
 
 // awaitsReplies reports whether an aligned barrier waits in front of the asynchronous step of c,
-// which is step 0. A barrier that is forced through does not wait, nor does one in a parked chain:
-// their checkpoints store the unanswered records.
+// which is always the first step of the chain. A barrier that is forced through (hurried) does not
+// wait, nor does one in a parked chain: their checkpoints store the unanswered records.
 func (c *chain) awaitsReplies() bool {
 	return c.phase == passingBarrier && c.step == 0 && !c.passing.hurried && !c.parked && c.asyncBusy()
 }
@@ -89,7 +96,8 @@ func (c *chain) asyncTarget() topology.Target {
 // mayPoll reports whether the asynchronous step of c may change its state and emit results. It may
 // not after the final barrier or once the chain is parked. While a barrier is in the chain, it may
 // only if that barrier waits for its replies. Records in the replay queue that have passed the step
-// already are older than new results, so they go first.
+// already are older than new results, so they go first. Like any processing, polling also needs
+// capacity downstream, and no write stall in the state.
 func (c *chain) mayPoll() bool {
 	switch {
 	case c.async == nil, c.ended, c.parked, c.phase != processing && !c.awaitsReplies():

@@ -8,9 +8,10 @@ import (
 )
 
 // A complete checkpoint does not always mean that all results of its input are in the output
-// topics. Records may be in flight, or may wait in a step for a retry, a TTL or a loading table.
-// This file collects such work while a barrier passes, and finds the topics whose results it delays
-// (Report.Behind and Report.Delays).
+// topics. Records may be in flight, or may wait in a step for a retry or for a table that is
+// loading. They may also "wait for a TTL": a step with a TTL holds a record back while an earlier
+// one may still come (see package sourceclock). This file collects such work while a barrier
+// passes, and finds the topics whose results it delays (Report.Behind and Report.Delays).
 
 // Delay is unfinished work that a checkpoint stores.
 type Delay struct {
@@ -28,7 +29,8 @@ type unfinished struct {
 	forTTL []Delay
 	// other has the steps with any other work.
 	other []topology.Target
-	// recomputing is true during a backfill, whose rows do not follow the edges of the plan.
+	// recomputing is true while a step scans its stored rows for a recomputation. Those rows do not
+	// take the usual routes of the plan, so all topics count as delayed.
 	recomputing bool
 }
 
@@ -36,7 +38,8 @@ func (u *unfinished) add(step int) {
 	u.other = append(u.other, topology.Target{Kind: topology.ToStep, Index: step})
 }
 
-// noteState adds the work in the state of step i at barrier n. Waiting for the watermark is no work.
+// noteState adds the work in the state of step i at barrier n. Records that only wait for the
+// watermark, as in an open window, do not count: their results are not due yet.
 func (u *unfinished) noteState(n record.CheckpointID, i int, st *step) {
 	var since record.CheckpointID
 	if o, ok := st.timed.(ttlSorter); ok {
@@ -60,7 +63,7 @@ type ttlSorter interface {
 }
 
 // delaysOf reports whether input before the barrier may have results in a later checkpoint, and
-// tells for which topics.
+// tells for which topics. If behind is true and delays is empty, that applies to all topics.
 func delaysOf(cp *checkpoint, plan *topology.Plan) (behind bool, delays []Delay) {
 	if cp.unfinished.recomputing {
 		return true, nil

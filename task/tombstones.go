@@ -11,15 +11,21 @@ import (
 
 // A query can delete a row and bring it back a moment later, while one change is still on its way
 // through the plan. A consumer that acted on the tombstone would lose the row. So such tombstones
-// wait for a settled barrier (see doc.go), and a later row with the same key cancels them.
+// wait for a settled barrier (see doc.go), and a later row with the same key cancels them. The plan
+// gives each output a deletion.Hold, which says whether all of its tombstones wait, none, or only
+// those of rows on which an expression has failed.
+//
+// A database that is fed from the topic may need the order between different keys, which a delayed
+// tombstone would break. Such an output announces its deletions: it also writes each waiting
+// tombstone at once, marked as provisional, and writes it again when the wait is over.
 
 // maxTombstoneBytes is the memory that the outputs of a subtask with the same deletion.Hold divide
 // among themselves. At a quarter of its share, an output asks for a checkpoint. Beyond its share, it
 // writes its oldest tombstones.
 const maxTombstoneBytes = 16 << 20
 
-// heldTombstones has the tombstones that one chain holds for an output, as deletion.Hold describes.
-// Rows pass at once. A checkpoint stores the tombstones as it does the rows of a nettedOutput.
+// heldTombstones has the tombstones that one chain holds back for an output. Rows pass at once. An
+// unsettled checkpoint stores the tombstones as in-flight records for the output.
 type heldTombstones struct {
 	chain, output int
 	hold          deletion.Hold
@@ -60,7 +66,9 @@ func (all tombstoneHolders) filling() bool {
 	return slices.ContainsFunc(all, func(h *heldTombstones) bool { return h.queue.bytes > h.limit/4 && !h.stored })
 }
 
-// addHeldTombstones notes that c writes an output that is not netted.
+// addHeldTombstones gives c a heldTombstones for an output that it writes, if the tombstones of
+// that output must wait. It is not for a netted output, which holds back all its changes
+// (netted.go).
 func addHeldTombstones(s *Subtask, c *chain, output int) {
 	hold := s.opts.Plan.Outputs[output].Tombstones
 	if hold == deletion.HoldNone || c.tombstones.of(output) != nil {
@@ -84,9 +92,10 @@ func addHeldTombstones(s *Subtask, c *chain, output int) {
 	}
 }
 
-// makePlain turns provisional and repeated tombstones (package deletion) into ordinary ones. A
-// result can inherit such a mark in its headers if the job reads a topic with the name of the
-// output.
+// makePlain removes the headers that mark a tombstone as provisional, or as the repetition of a
+// provisional one (package deletion). Those headers name their topic. If the job reads a topic with
+// the same name as the output, a result can inherit one from its input. Consumers of the output
+// might then skip a real deletion.
 func makePlain(s *Subtask, output int, records []record.Record) {
 	for i := range records {
 		if r := &records[i]; r.Value == nil && len(r.Headers) > 0 {
@@ -95,7 +104,8 @@ func makePlain(s *Subtask, output int, records []record.Record) {
 	}
 }
 
-// holdsAll reports whether the query can take any row away for a moment.
+// holdsAll reports whether every tombstone must wait, because the query may bring back any deleted
+// row.
 func (h *heldTombstones) holdsAll() bool { return h.hold == deletion.HoldAll }
 
 // selects reports whether r is a tombstone that must wait. Unless the output holds all of them,
@@ -179,7 +189,10 @@ func (h *heldTombstones) pass(s *Subtask, cp *checkpoint, unsettled bool) error 
 		return nil
 	case !unsettled:
 		return h.release(s, h.queue.takeAll())
-	case len(h.writers) > 1 || h.chain == 0: // a restore could not put them back in their place
+	// In these two cases the checkpoint cannot store the tombstones. If several chains write the
+	// output, a restored tombstone could follow a newer row from another chain. And chain 0 cannot
+	// take in-flight records for an output after a restore.
+	case len(h.writers) > 1 || h.chain == 0:
 		cp.asksToSettle = true
 		return h.writeEarly(s, h.queue.takeAll())
 	}

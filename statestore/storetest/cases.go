@@ -11,7 +11,9 @@ import (
 	"github.com/weirstream/weir/statestore"
 )
 
-// This file has the tests of Run that follow fixed steps, and their helpers.
+// This file has the tests of Run that follow fixed steps, and their helpers. A handle
+// (record.StateHandle) is the result of Persist. It locates the state that a store has at a
+// checkpoint, and Open restores from it.
 
 func open(t *testing.T, o statestore.Options, run string, restore []record.StateHandle, files *Files,
 	owned func(record.KeyGroup) bool) *statestore.Store {
@@ -200,7 +202,7 @@ func testForeignFolder(t *testing.T, o statestore.Options) {
 }
 
 // testLeftovers opens a second store in the directory of an earlier one. That directory has newer
-// state than the restored checkpoint, as after a crash.
+// state than the restored checkpoint, as after a crash. The newer state must not be visible.
 func testLeftovers(t *testing.T, o statestore.Options) {
 	files := new(Files)
 	o.Dir = filepath.Join(t.TempDir(), "state")
@@ -218,7 +220,8 @@ func testLeftovers(t *testing.T, o statestore.Options) {
 	expect(t, table(t, open(t, o, "r2", []record.StateHandle{h}, files, nil)), "k", "1")
 }
 
-// testOtherOperator restores from handles of two operators: each takes its own.
+// testOtherOperator passes the handles of two operators to Open, and checks that each operator
+// restores only its own state.
 func testOtherOperator(t *testing.T, o statestore.Options) {
 	files := new(Files)
 	var handles []record.StateHandle

@@ -20,6 +20,9 @@ import (
 // This file has the model-based test. It applies random operations to real stores and to a map, the
 // model, and compares the two. walk.go has the operations that read stored checkpoints, and
 // cases.go the tests with fixed steps.
+//
+// A store takes a checkpoint in two steps. Freeze returns a snapshot of the state. Persist stores
+// that snapshot and returns a handle (record.StateHandle), from which the state can be restored.
 
 // groups is the number of key groups in the tests.
 const groups = 8
@@ -37,7 +40,8 @@ func Run(t *testing.T, o statestore.Options) {
 	t.Run("what a crash left", func(t *testing.T) { testLeftovers(t, o) })
 }
 
-// Mix is Run's test of random operations where each restore goes to another of the back ends.
+// Mix runs the test of random operations with several backends. Each restore picks one of options
+// at random, so that one backend restores the checkpoints of another.
 func Mix(t *testing.T, options ...statestore.Options) { testRandom(t, options) }
 
 // entryKey is a key of the model. table is 0 for the table "a", and 1 for "b".
@@ -62,7 +66,7 @@ type machine struct {
 	// runs counts the calls of start, and n is the last checkpoint that was frozen.
 	runs int
 	n    record.CheckpointID
-	// rewrites counts the checkpoints that were stored again.
+	// rewrites counts the files that machine.rewrite has uploaded, to give each a new name.
 	rewrites int
 
 	stores []*statestore.Store
@@ -81,8 +85,8 @@ type machine struct {
 	handles map[record.CheckpointID][]record.StateHandle
 }
 
-// testRandom runs random sequences of the machine's operations. rapid calls the one with the empty
-// name after each step.
+// testRandom runs random sequences of the machine's operations. After each operation, rapid calls
+// machine.check, because that is registered under the name "".
 func testRandom(t *testing.T, options []statestore.Options) {
 	rapid.Check(t, func(rt *rapid.T) {
 		dir, err := os.MkdirTemp("", "storetest")
@@ -173,14 +177,14 @@ func (m *machine) put(t *rapid.T) {
 	m.tidy(t, g)
 }
 
-// tidy is what a subtask does between two batches.
+// tidy lets the store that owns g compact and evict entries, as a subtask does between two batches.
 func (m *machine) tidy(t *rapid.T, g record.KeyGroup) {
 	if err := m.stores[int(g)%len(m.stores)].Tidy(); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// refill is what a subtask does when it has nothing else to do.
+// refill does one step of each store's cache warm-up, as a subtask does when it is idle.
 func (m *machine) refill(t *rapid.T) {
 	for _, s := range m.stores {
 		if _, err := s.Refill(); err != nil {
@@ -346,7 +350,7 @@ func (m *machine) wait(t *rapid.T) {
 }
 
 // join waits for the checkpoint that is being stored, if any, and keeps its handles. It commits
-// only every second checkpoint, so that restores meet both cases.
+// only every second checkpoint, so that both committed and uncommitted ones are restored.
 func (m *machine) join(t *rapid.T) {
 	p := m.running
 	if p == nil {

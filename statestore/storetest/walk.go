@@ -14,7 +14,8 @@ import (
 )
 
 // This file has the operations of the model-based test (suite.go) that read a stored checkpoint
-// without restoring it.
+// without restoring it. A stored checkpoint is a list of handles (record.StateHandle), each of which
+// locates the state of one subtask.
 
 // rewrite reads a random checkpoint with Walk, and checks the order and the content of its entries.
 // It writes them to a dump, which is one snapshot file. The dump replaces the handles of the
@@ -54,7 +55,8 @@ func (m *machine) rewrite(t *rapid.T) {
 	m.compareSorted(t, n)
 }
 
-// compareSorted reads the dumps of rewrite in place, and compares them with the model.
+// compareSorted opens the dump that rewrite has stored for checkpoint n with statestore.OpenSorted,
+// which needs no restore. It compares a full scan and one lookup with the model.
 func (m *machine) compareSorted(t *rapid.T, n record.CheckpointID) {
 	ctx := context.Background()
 	s, err := statestore.OpenSorted(ctx, groups, m.handles[n][0].Blobs, m.files.Open)

@@ -68,8 +68,9 @@ func (e *Endpoint) offsets(ctx context.Context, topic string) (map[int32]Offsets
 		}
 		return nil
 	}
-	// Read the last stable offset first. Otherwise a write between the two requests could make it
-	// appear to have reached the high watermark.
+	// Read the last stable offset before the high watermark. Both may rise between the two
+	// requests. In the other order, the last stable offset could reach an outdated high watermark
+	// while a transaction is open, and Settled would return too early.
 	if err := list(latest, 1, func(o *Offsets, v int64) { o.LastStable = v }); err != nil {
 		return nil, err
 	}
@@ -97,9 +98,10 @@ func (e *Endpoint) Settled(topic string) map[int32]Offsets {
 	return found
 }
 
-// ReadCommitted returns all committed records of a topic by partition and offset. It waits until no
-// transaction is open, and then reads to the high watermark: reading to either limit alone would
-// cut the end off.
+// ReadCommitted returns all committed records of a topic, sorted by partition and offset. It waits
+// until no transaction is open, and then reads to the high watermark. Without the wait, an open
+// transaction would hide its own records and all later ones, even if only its commit marker is
+// still missing.
 func (e *Endpoint) ReadCommitted(topic string) []Record {
 	e.t.Helper()
 	return e.read(topic, e.Settled(topic), kgo.ReadCommitted())

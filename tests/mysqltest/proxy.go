@@ -22,12 +22,16 @@ func (d Database) Proxied() *Proxy {
 	return p
 }
 
-// Arm makes a fault occur at one COMMIT. The result waits until it has.
+// Arm makes a fault occur at one COMMIT. The returned function waits until the fault has occurred.
 func (p *Proxy) Arm(f postgrestest.Fault) (await func()) { return p.faults.Arm(f) }
 
-// readPacket is the postgrestest.Protocol of MySQL. A packet has three bytes of length and a
-// sequence number, and its body begins with a command. The execution of a prepared statement counts
-// as sending rows. MySQL has no COPY, so StallCopy withholds the COMMIT instead.
+// readPacket reads one request of a MySQL client; it is the postgrestest.Protocol of MySQL. A
+// packet has three bytes of length and a sequence number, and its body begins with a command.
+//
+// The faults that lose a COMMIT or its response hit only a transaction that has sent rows
+// (HasRows), which here means that it has executed a prepared statement. The fault
+// postgrestest.StallCopy normally withholds the end of a COPY. MySQL has no COPY, so it withholds
+// the COMMIT instead (MayStall).
 func readPacket(client io.Reader, _ bool) (postgrestest.Message, error) {
 	const query, execute = "\x03", "\x17" // COM_QUERY and COM_STMT_EXECUTE
 	var header [4]byte

@@ -135,9 +135,9 @@ func (g *generator) bid(n int, at int64) Bid {
 	return b
 }
 
-// id chooses the ID of a person or an auction, of which there are existing so far. With the
-// probability hot, it is the hot one. Otherwise it is one of the latest active ones, or one of the
-// next lead IDs.
+// id chooses the ID of a person or an auction. existing is how many there are so far, and hot is
+// the probability of choosing the hot one. Otherwise it chooses among the latest ones, whose number
+// is active, and the next lead IDs.
 func (g *generator) id(existing, active int, hot float64) int64 {
 	if g.random.Float64() < hot {
 		return firstID + int64((existing-1)/hotEvery*hotEvery)
@@ -165,7 +165,7 @@ func (g *generator) channel() (name, url string) {
 // price is spread evenly over six orders of magnitude.
 func (g *generator) price() int64 { return int64(100 * math.Pow(10, 6*g.random.Float64())) }
 
-// text returns letters, within a fifth of the given number.
+// text returns random letters. Their number differs from the argument by at most 20%.
 func (g *generator) text(about int) string {
 	n := about - about/5 + g.random.IntN(2*(about/5)+1)
 	from := g.random.IntN(len(g.letters) - n)

@@ -76,13 +76,14 @@ func (want Rows) surplus(other Rows) (n int, least string) {
 // Result collects the committed output of a query.
 type Result struct {
 	columns []string
-	// appended holds the rows of an appending query, and last the last value of each key otherwise.
+	// appended holds the rows of a query that appends. For a query with Updates, last holds the
+	// latest value of each key instead.
 	appended Rows
 	last     map[string][]byte
 	// err is about the first value that is no JSON object.
 	err error
 
-	// decoder reads from input, which count points to each value in turn.
+	// decoder reads from input. The method count resets input to each value, and so reuses decoder.
 	input   bytes.Reader
 	decoder *json.Decoder
 }
@@ -122,13 +123,13 @@ func (r *Result) Rows() (Rows, error) {
 	return rows, r.err
 }
 
-// count adds a value to rows. A value with the list top stands for one row per element, with its rank.
+// count adds the rows of a value to rows. That is one row, except for q19; see unnest.
 func (r *Result) count(rows Rows, value []byte) {
 	if r.err != nil {
 		return
 	}
 	r.input.Reset(value)
-	var decoded any // which needs no reflection, unlike a map
+	var decoded any // decoding into any needs no reflection, unlike decoding into a map
 	err := r.decoder.Decode(&decoded)
 	fields, ok := decoded.(map[string]any)
 	if err != nil || !ok {

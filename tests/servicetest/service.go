@@ -17,7 +17,8 @@ type Call struct {
 	Operator string
 	// Now, unless it is 0, is the clock of all events in the call. The clock of an event is the
 	// time from which its timers count.
-	Now  int64
+	Now int64
+	// Raw is true if the values are bytes in base64, and not JSON.
 	Raw  bool
 	Keys []Entry
 }
@@ -30,7 +31,7 @@ type Entry struct {
 }
 
 // Event is a record or a timer. Timer is "" for a record. If the call has no Now, the clock of the
-// event is Due, or Time if there is none. Tries is above 0 in a retry.
+// event is Due, or Time if Due is nil. Tries is above 0 in a retry.
 type Event struct {
 	ID, Timer string
 	Time      int64
@@ -71,7 +72,8 @@ type Rejection struct {
 // ErrBug makes the rejection of an event an unexpected one.
 var ErrBug = errors.New("bug in the handler")
 
-// ErrRetryKey postpones an event, and ends its entry.
+// ErrRetryKey, as the result of Service.Func, asks Weir to send the event again later. The
+// remaining events of the same key in the call are not processed.
 var ErrRetryKey = errors.New("the key is locked")
 
 // Invocation is one event with its effects, which count only if the function returns nil.
@@ -125,8 +127,8 @@ func (s Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // Partial.
 func (s Service) handle(entry *Entry, now int64) Outcome {
 	o := Outcome{State: entry.State, Timers: map[string]*int64{}}
-	// fires has the time of each pending timer that this entry has set. A timer in the past counts
-	// with the clock of the event that set it.
+	// fires has the time of each pending timer that this entry has set. A timer that is set in the
+	// past fires at the clock of the event that set it.
 	fires := map[string]int64{}
 	for i, e := range entry.Events {
 		in := Invocation{Event: e, Key: entry.Key, Now: cmp.Or(now, e.Time), State: o.State, Timers: map[string]*int64{}}

@@ -1,8 +1,9 @@
 // Package untidy has inputs with untidy clocks for jobs with a TTL, and the right results for them.
 //
-// Each event has a true time, which no job sees. The job gets a column and a Kafka timestamp, either of
-// which may be wrong, and it gets the record when a producer happens to send it. The right result
-// follows from the true times alone. The package imports nothing of Weir, so any suite can use it.
+// Each event has a true time, which no job sees. The job gets a time in the value, called the
+// column, and a Kafka timestamp. Either may be wrong, and the job gets the record when a producer
+// happens to send it. The right result follows from the true times alone. The package imports nothing
+// of Weir, so any suite can use it.
 package untidy
 
 import (
@@ -62,7 +63,7 @@ func (r Record) sentAt(minute int) Record {
 	return r
 }
 
-// offBy gives the column an error.
+// offBy returns r with a column that is wrong by the given minutes.
 func (r Record) offBy(minutes int) Record {
 	r.Column += minutes
 	return r
@@ -78,7 +79,7 @@ func (r Record) stamped() Record {
 type Feed struct {
 	Name  string
 	Query Query
-	// records makes an input from the random measures in a shape.
+	// records makes an input from a set of random parameters; see shape.go.
 	records func(*shape) []Record
 }
 

@@ -3,9 +3,9 @@ package untidy
 import "slices"
 
 // This file lists the feeds. Each has a name, a query, and a function that builds its records from
-// the random measures s. shape.go explains those measures, and has the building blocks: cycling,
-// busy and distinct make one event each minute, and changed applies a change to each record. The
-// arguments of event are the minute, the key and the partition.
+// s, a set of random parameters such as the number of keys. shape.go explains those, and has the
+// building blocks: cycling, busy and distinct make one event each minute, and changed applies a
+// change to each record. The arguments of event are the minute, the key and the partition.
 
 // Feeds returns all kinds of input.
 func Feeds() []Feed { return slices.Concat(tidyClocks, wrongClocks, delays, loads) }
@@ -38,7 +38,7 @@ var tidyClocks = []Feed{
 	}},
 }
 
-// wrongClocks are sent at once, with errors in their times.
+// wrongClocks are sent without delay, but have errors in their times.
 var wrongClocks = []Feed{
 	{"fast column", Count, func(s *shape) []Record {
 		return append(cycling(s.keys, 1), event(s.moment, otherKey, 0).offBy(s.excess))
@@ -92,7 +92,7 @@ var wrongClocks = []Feed{
 	}},
 }
 
-// delays have the right columns, and reach the job late.
+// delays have the true time in their time column, but reach the job late.
 var delays = []Feed{
 	{"open transaction", Count, func(s *shape) []Record {
 		return changed(s.busy(), func(r Record) Record {
@@ -116,7 +116,7 @@ var delays = []Feed{
 	}},
 }
 
-// loads are histories that a producer sends at once.
+// loads have hours of past events, which a producer sends all together.
 var loads = []Feed{
 	{"resent batch", First, func(s *shape) []Record { return s.withCopies(changed(distinct(), loaded)) }},
 	{"unsorted batch", Join, func(s *shape) []Record {

@@ -7,10 +7,10 @@ import (
 
 // Errors counts how a result differs from the right one.
 type Errors struct {
-	// Lost comes from state that has ended early: a total is too low, a copy has passed, a pair is
-	// missing, or a row has missed a version.
+	// Lost counts the errors from state that has expired too early: Count has too low a total, First
+	// has let a duplicate pass, Join lacks a pair, or Enrich has missed an update of the table.
 	Lost int
-	// Kept is the opposite, and comes from state that has outlived its TTL.
+	// Kept counts the opposite errors, from state that has outlived its TTL.
 	Kept int
 }
 
@@ -41,9 +41,10 @@ type subject [2]int
 // weigh returns what a row is about, and an amount that is higher the more state the job has
 // remembered. Judge can thus tell lost state from state that was kept too long.
 //
-// For Count, the amount is the total of the key. For First, a row counts -1, because a copy passes
-// if the job has forgotten its original. For Join, each pair counts 1. For Enrich, the amount is
-// the position of the joined version among those of its key.
+// For Count, the amount is the total of the key. For First, a row counts -1, because a duplicate
+// passes if the job has forgotten its original. For Join, each pair counts 1. For Enrich, the amount
+// is the position of the joined version among those of its key. A version is a record of the topic
+// Versions.
 func (q Query) weigh(records []Record, row Row) (_ subject, amount int) {
 	switch q {
 	case Count:

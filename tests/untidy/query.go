@@ -17,11 +17,13 @@ const (
 		"(SELECT *, ROW_NUMBER() OVER (PARTITION BY k ORDER BY pt) AS rn FROM lefts) WHERE rn = 1"
 	// Join has a row for each pair, with the ID of the right record in N.
 	Join Query = "INSERT INTO appended SELECT l.k, l.id, r.id FROM lefts l JOIN rights r ON l.k = r.k"
-	// Enrich has a row for each left record, with the ID of its last version in N.
+	// Enrich has a row for each left record, and joins it with the table Versions. N is the ID of
+	// the last record of that table that it was joined with.
 	Enrich Query = "INSERT INTO by_id SELECT l.k, l.id, v.id FROM lefts l JOIN versions v ON l.k = v.k"
 )
 
-// Row is a value in the topic Result. ID is that of its last left record.
+// Row is a value in the topic Result. ID is the ID of the left record in it, and for Count the
+// greatest such ID. Each query gives N its own meaning.
 type Row struct {
 	Key int `json:"k"`
 	ID  int `json:"id"`
@@ -57,7 +59,8 @@ func (q Query) Due(records []Record, row Row) int {
 		return max(records[row.ID].Committed, records[row.N].Committed)
 	}
 	due := records[row.ID].Committed
-	if q == Count { // a record with a lower ID may have caused the row
+	// A record with a lower ID may be committed later, so a count of N also needs N committed records.
+	if q == Count {
 		due = max(due, commitsOf(records, row.Key)[row.N-1])
 	}
 	return due

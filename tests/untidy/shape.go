@@ -5,7 +5,8 @@ import (
 	"slices"
 )
 
-// This file has the building blocks of the feeds in feeds.go. All times are in minutes.
+// A feed is a generated input with one kind of untidy clock; feeds.go lists them. This file has
+// their building blocks. All times are in minutes. Left and Right are the two input topics.
 
 const (
 	// Length is the span of most feeds, which have an event each minute.
@@ -18,12 +19,13 @@ const (
 	otherKey = -1
 )
 
-// shape has the random measures of one input.
+// shape has the randomly chosen parameters of one feed.
 type shape struct {
 	*rand.Rand
 	// keys is the number of busy keys. It is prime, so each key visits all partitions.
 	keys int
-	// gap lies between the two records of a pair, or between an event and its copy.
+	// gap is the time between a record of Left and its join partner in Right, or between an event
+	// and its copy.
 	gap int
 	// excess is a delay or the error of a clock, of more than a TTL.
 	excess int
@@ -71,7 +73,8 @@ func (s *shape) withCopies(records []Record) []Record {
 	return slices.Concat(records, changed(records, func(r Record) Record { return r.sentAt(r.Sent + s.gap) }))
 }
 
-// partners returns a record of Right for each one of Left.
+// partners returns a join partner in Right for each record of Left: it has the same key, and
+// happens gap minutes later.
 func (s *shape) partners(lefts []Record) []Record {
 	return changed(lefts, func(r Record) Record { return event(r.Happened+s.gap, r.Key, r.Partition).in(Right) })
 }
@@ -83,7 +86,9 @@ func (s *shape) shuffled(records []Record) []Record {
 	return records
 }
 
-// inRuns returns the order in which a job copies a backlog, if it reads one partition after another.
+// inRuns returns the records in the order in which an upstream job would write them, if it copied a
+// backlog by reading one partition after another. Each record is assigned to a random partition of
+// that backlog.
 func (s *shape) inRuns(records []Record) []Record {
 	var runs [partitions][]Record
 	for _, r := range records {
@@ -98,7 +103,8 @@ func (s *shape) inRuns(records []Record) []Record {
 func loaded(r Record) Record   { return r.sentAt(loadedAt) }
 func replayed(r Record) Record { return loaded(r).stamped() }
 
-// paused holds the records of three TTLs back, and sends them at the end of that time.
+// paused imitates a producer that stops sending for three TTLs, from the minute s.cycle on. It
+// sends the records of that time when the pause ends.
 func (s *shape) paused(r Record) Record {
 	if end := s.cycle + 3*TTL; r.Sent > s.cycle && r.Sent < end {
 		return r.sentAt(end)

@@ -22,7 +22,8 @@ import (
 //
 // For each column, a partial result has a count (uvarint), the length of the terms (uvarint), and
 // the terms. Only a count column has a count above 0. A term is what row.Value.PutFixed writes,
-// followed by the text. Unaligned checkpoints store these bytes.
+// followed by the value's Text, such as the bytes of a string. Unaligned checkpoints store these
+// bytes.
 
 // compileCombiner returns the pre-aggregation for the option pre_aggregate. It runs before records
 // move to the subtask of their key, and turns several records of one key into one partial result,
@@ -53,7 +54,7 @@ func compileCombiner(c *verb.Compiler, columns accumulate.Columns, layout *Layou
 // needsEveryRecord returns the reason why the operator cannot merge partial results, or "".
 func needsEveryRecord(c *verb.Compiler, columns accumulate.Columns, layout *Layout) string {
 	switch {
-	case !layout.Time:
+	case !layout.Time: // Time is true only with emit: on_checkpoint
 		return "the aggregate emits a row for every record; add emit: on_checkpoint or a window, or remove pre_aggregate"
 	case c.In.Timed:
 		return "the input has event time, so its records are sorted one by one; use a window, or remove pre_aggregate"
@@ -79,9 +80,9 @@ type partialColumn struct {
 	order accumulate.Order
 }
 
-// add adds a value that is not null. A count only counts it, if it is true. A sum or an avg appends
-// it as a further term. The other functions keep a single term, which v replaces if it is the last
-// value, or a better minimum or maximum.
+// add adds a value that is not null. For a count, v tells whether the record counts, and no term is
+// stored. A sum or an avg appends v as a further term. The other functions keep a single term: first
+// never replaces it, last always does, and min and max do if v is smaller or greater.
 func (c *partialColumn) add(v row.Value) {
 	switch f := c.function; {
 	case f == Count:
@@ -90,10 +91,12 @@ func (c *partialColumn) add(v row.Value) {
 		}
 		return
 	case f == Sum || f == Avg:
+		// A float may still carry the text that it was read from. The sum uses only the number, so
+		// dropping the text saves parsing it again.
 		if v.HasLiteral() {
-			v = row.OfFloat(v.Float()) // the sum does the same, and need not parse the text again
+			v = row.OfFloat(v.Float())
 		}
-	case len(c.terms) == 0:
+	case len(c.terms) == 0: // the first value is always kept
 	case f == First:
 		return
 	case f == Last, c.isBetter(v):
@@ -158,8 +161,8 @@ func (f *folder) Take() []byte {
 
 var errCorruptPartial = errors.New("the partial result is corrupt")
 
-// merge adds a partial result of the pre-aggregation to the total of its key. on_error cannot apply
-// to the records in it, so every error ends the attempt.
+// merge adds a partial result of the pre-aggregation to the total of its key. The original records
+// are no longer available, so on_error cannot apply to them, and every error ends the attempt.
 func (f *fold) merge(r *record.Record) error {
 	group := f.ctx.Group(r)
 	entry, _, err := f.current(group, r.Key)

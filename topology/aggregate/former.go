@@ -12,7 +12,8 @@ import (
 // Earlier releases stored their entries in the forms 1 and 2. This file converts such an entry to
 // an accumulator of today's form 3, for a restore and for the commands that show state.
 
-// Forms 1 and 2 are only read. An entry has a slot for each field after its header, all big endian:
+// Forms 1 and 2 are only read. After its header, an entry has a slot of fixed size for each field. A
+// field may also have a text, which is its bytes of variable length. The slots are big endian:
 //
 //	count, count_distinct       how many (8 bytes)
 //	avg                         how many (8 bytes), and their sum as a float (8 bytes)
@@ -20,9 +21,10 @@ import (
 //	sum, min, max, first, last  what row.Value.PutFixed writes
 //	the others                  the length of the text (8 bytes), which is an accumulator of that field
 //
-// The texts follow, in the order of the fields. The float of a sum or an avg may be a NaN that
-// consists of longTotal and the length of a text, with 4 bytes each. That text is two floats whose
-// sum is the total, or else a total for accumulate.FloatSum.
+// The texts follow, in the order of the fields. The total of a sum or an avg may need more than
+// one float. The float in its slot is then a special NaN: the upper 4 bytes are longTotal, and the
+// lower 4 are the length of a text. That text is either two floats whose sum is the total, or an
+// exact sum in the format that accumulate.FloatSum takes.
 const (
 	longTotal = 0xffff_ffff
 	floatSize = 8
@@ -83,9 +85,9 @@ func (s *storedEntries) accumulator(entry []byte) (acc []byte, err error) {
 	return acc, nil
 }
 
-// formerField reads one field of an entry in form 1 or 2. The field to handles today's
-// accumulators, and column is the index of this field in those.
+// formerField reads one field of an entry in form 1 or 2.
 type formerField struct {
+	// to builds the accumulators of form 3, and column is the index of this field in those.
 	to       *accumulate.Accumulators
 	column   int
 	function Function
@@ -94,7 +96,7 @@ type formerField struct {
 
 func (f formerField) slotSize() int {
 	switch {
-	case f.function.counts(), f.function.isSummary():
+	case f.function.counts(), f.function.isSummary(): // the summaries are "the others" in the table above
 		return countSize
 	case f.function == Avg:
 		return countSize + floatSize
@@ -149,11 +151,12 @@ func (f formerField) convert(acc, slot, text []byte) (_ []byte, err error) {
 }
 
 // addFloats adds each float of 8 bytes to the total in acc. A stored total may have overflowed to
-// infinity or NaN. The largest float is then added twice in its place.
+// infinity or NaN. The largest finite float is then added twice in its place, so that the new total
+// is out of range too.
 func (f formerField) addFloats(acc, floats []byte) (_ []byte, err error) {
 	for ; len(floats) > 0 && err == nil; floats = floats[floatSize:] {
 		term, times := math.Float64frombits(binary.BigEndian.Uint64(floats)), 1
-		if math.IsInf(term, 0) || math.IsNaN(term) { // the total stays out of range
+		if math.IsInf(term, 0) || math.IsNaN(term) {
 			term, times = math.Copysign(math.MaxFloat64, term), 2
 		}
 		for ; times > 0 && err == nil; times-- {

@@ -17,7 +17,8 @@ import (
 //
 // The migration also drops the entries that have expired but are still in the checkpoint. Otherwise
 // an edit that removes the TTL would bring them back. The mark of each key group tells which those
-// are, so the marks must come before the other entries.
+// are, so the migration must get the marks before the entries of the keys. A mark is also called the
+// clock entry of its key group.
 
 const valuesTable = "values"
 
@@ -42,7 +43,8 @@ type Migration struct {
 }
 
 // NewMigration returns a migration that carries over the compatible fields. The other fields of the
-// new layout start empty, and fields that it lacks are dropped. The results have the form of LayoutOf.
+// new layout start empty, and fields that it lacks are dropped. The new entries are always in
+// form 3.
 func NewMigration(from, to *Layout) *Migration {
 	written := *to
 	written.Form = thirdForm
@@ -125,9 +127,9 @@ func (m *Migration) Value(table string, group record.KeyGroup, key, value []byte
 // tables.
 //
 // The stored horizon (mark.Since) can lag behind, so some entries above it are more than a TTL old.
-// If the TTL goes on in the same kind of time, those stay, and the operator decides on them.
-// Otherwise nothing would remove them on time, so the threshold rises to one TTL before the group's
-// time.
+// If the new TTL counts the same kind of time, those stay, because late records may still need them,
+// and the operator expires them itself. Otherwise nothing would remove them on time, so the threshold
+// rises to one TTL before the group's time.
 func (m *Migration) noteMark(table string, group record.KeyGroup, value []byte) {
 	mark, ok := expiry.ReadMark(value)
 	life := m.from.Life
@@ -136,7 +138,7 @@ func (m *Migration) noteMark(table string, group record.KeyGroup, value []byte) 
 	}
 
 	m.exist[group] = mark.Since
-	if !m.to.Life.counts(life.By) { // otherwise late records may still need older entries
+	if !m.to.Life.counts(life.By) {
 		m.exist[group] = max(mark.Since, mark.Now-life.TTL.Milliseconds()+1)
 	}
 }
@@ -190,7 +192,8 @@ func (m *Migration) migrateSeen(e verb.Entry) (keep bool, err error) {
 }
 
 // RestartTTL returns the migration after which each key counts as used at the given time or later.
-// Expired entries stay expired. The migration is zero unless l has a TTL by event time.
+// Expired entries stay expired. Unless l has a TTL by event time, there is nothing to migrate, and
+// the result is the zero value.
 //
 // A restore needs it when a source loses its event time. If the stored times are of last year, and
 // new records have today's Kafka timestamps, all keys would otherwise expire at once.

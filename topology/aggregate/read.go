@@ -38,8 +38,8 @@ func (l *Layout) LastRecord(value []byte) time.Time {
 }
 
 // Clock returns the table that stores the processing-time TTL clock under the empty key of each key
-// group, or "". With event time, only the next record of a key determines whether the key has
-// expired.
+// group. It returns "" without a TTL. It also does for a TTL by event time, where no stored clock
+// tells whether a key has expired: only the next record of that key does.
 func (l *Layout) Clock() string {
 	if l.Life == nil || l.Life.By == EventTime {
 		return ""
@@ -47,9 +47,9 @@ func (l *Layout) Clock() string {
 	return clockTable
 }
 
-// Over reports whether the entry value has expired by processing time. clock is its key group's
-// entry in the table that Clock names. It may be nil, and the result is then false. clock begins with
-// the time of the key group, and value with the time from which its TTL runs.
+// Over reports whether a key has expired by processing time. value is the key's entry, which begins
+// with the time from which its TTL runs. clock is its key group's entry in the table that Clock
+// names, which begins with the time of the key group. If clock is nil, the result is false.
 func (l *Layout) Over(value, clock []byte) bool {
 	return len(clock) >= timeSize && len(value) >= timeSize && readInt(clock)-readInt(value) >= l.Life.TTL.Milliseconds()
 }

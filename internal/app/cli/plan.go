@@ -67,7 +67,8 @@ checkpoint store, and lists what it has to assume.`,
 		if namesFile(*against) {
 			return planAgainstFile(cmd, args, *against, *output)
 		}
-		if *against == "" && cmd.Flags().Changed("against") { // no error: released versions accept it
+		// An empty --against gets a warning instead of an error, because earlier releases accept it.
+		if *against == "" && cmd.Flags().Changed("against") {
 			cmd.PrintErrln("warning: --against is empty, so nothing is compared; give checkpoint, savepoint:NAME or a file")
 		}
 		c, file, err := loadNamed(cmd, args)
@@ -178,7 +179,8 @@ func exceptionsText(list []topology.Exception) string {
 	return promiseText(promise, list)
 }
 
-// netText is empty for a pipeline whose sinks write every update.
+// netText returns the promise about sinks with net changes, followed by its exceptions. list is nil,
+// and the text empty, for a pipeline whose sinks write every update.
 func netText(list []topology.Exception) string {
 	if list == nil {
 		return ""
@@ -186,8 +188,9 @@ func netText(list []topology.Exception) string {
 	return promiseText("\nEach transaction moves a sink with net changes from one correct answer to the next", list)
 }
 
-// transientText is empty unless a sink can write transient rows, which are rows that were not true
-// for any prefix of the input.
+// transientText returns the promise that sinks write no transient rows, followed by its exceptions.
+// A transient row is one that was not true for any prefix of the input. The text is empty unless a
+// sink can write such rows.
 func transientText(list []topology.Exception) string {
 	if list == nil {
 		return ""
@@ -238,7 +241,7 @@ func assumeOnePartition(c *config.Config, partitions topology.Partitions) {
 	for _, topic := range slices.Concat(c.Graph.Inputs(partitions.Topics()), outputs) {
 		partitions[topic] = max(partitions[topic], 1)
 	}
-	for topic := range c.Graph.Fills() {
+	for topic := range c.Graph.Fills() { // the topics that the job creates and fills itself
 		partitions[topic] = max(partitions[topic], 1)
 	}
 }

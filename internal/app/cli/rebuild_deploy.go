@@ -10,9 +10,11 @@ import (
 	"github.com/weirstream/weir/sidecar/upgrade"
 )
 
-// This file has the parts of weir rebuild between the stored request and the roll. The request may
-// make the running pipeline pause: it then writes no results until the instances have the new
-// pipeline. With --request-only, a deployment tool calls the command and does the roll itself.
+// weir rebuild first stores a request for the rebuild, which the job reads, and then rolls the
+// instances. This file has the steps in between. The request may make the running pipeline pause:
+// it then writes no results until the instances have the new pipeline.
+//
+// With --request-only, a deployment tool calls the command and does the roll itself.
 
 // postponeTimeout limits the call that ends the job's pause after an error. That call needs its own
 // limit, because it also runs after Ctrl-C.
@@ -28,7 +30,8 @@ func (c *rebuildCommand) checkRequestOnly() error {
 	return nil
 }
 
-// awaitPause waits, at most for --timeout, until the instances may get the new pipeline.
+// awaitPause waits, at most for --timeout, until the job has paused and written all results that
+// are due. It returns at once if the rebuild needs no pause before the roll.
 func (c *rebuildCommand) awaitPause(ctx context.Context, r *upgrade.Rebuild) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, c.timeout,
 		fmt.Errorf("the job has not paused after --timeout %v", duration.Format(c.timeout)))
@@ -36,7 +39,8 @@ func (c *rebuildCommand) awaitPause(ctx context.Context, r *upgrade.Rebuild) err
 	return r.AwaitPause(ctx, c.showProgress)
 }
 
-// leaveRoll returns when the caller of the command may start the roll.
+// leaveRoll is the last step with --request-only, which leaves the roll to the deployment tool. It
+// waits for the job's pause, so that the tool may start the roll as soon as the command exits.
 func (c *rebuildCommand) leaveRoll(ctx context.Context, r *upgrade.Rebuild) error {
 	if err := c.awaitPause(ctx, r); err != nil {
 		return c.unfinished(ctx, r, err)
@@ -47,8 +51,9 @@ func (c *rebuildCommand) leaveRoll(ctx context.Context, r *upgrade.Rebuild) erro
 }
 
 // unfinished adds the next steps to an error that occurs after the request is stored. No roll
-// follows such an error with --request-only, or if the user's roll command has failed. It then
-// first ends the job's pause, so that the job does not wait for that roll without writing results.
+// follows such an error with --request-only, or if the user's roll command has failed. In those
+// two cases unfinished also ends the job's pause. Otherwise the job would write no results while it
+// waits for a roll that does not come.
 func (c *rebuildCommand) unfinished(ctx context.Context, r *upgrade.Rebuild, cause error) error {
 	meanwhile := "the job may write no results meanwhile"
 	if c.requestOnly || c.rollFailed {

@@ -11,7 +11,7 @@ import (
 	"github.com/weirstream/weir/sidecar/upgrade"
 )
 
-// This file words the alternatives that weir rebuild and weir rollback offer if they would lose
+// This file describes the alternatives that weir rebuild and weir rollback offer if they would lose
 // data. A remedy is a rebuild with other flags that corrects outputs which the requested command
 // leaves wrong. If Kafka has deleted old input, a remedy may have a horizon: the time before which
 // it leaves the rows alone, because they may depend on that input.
@@ -39,14 +39,15 @@ func (c *rebuildCommand) safeWays(r *upgrade.Rebuild) (ways []string) {
 }
 
 // describeUnchecked says that the list of alternatives may be incomplete, because the search for
-// one has failed with the error text cause.
+// one has failed. cause is the error message of that search.
 func describeUnchecked(cause string) string {
 	return "there may be a way without a loss, but its check has failed (" + cause +
 		"); fix that cause, and run the same command again before you accept a loss"
 }
 
-// withSafeWays adds a line for each alternative to the error refusal. report prints the option that
-// overrides the refusal after these lines, so the user sees the alternatives first.
+// withSafeWays adds a line for each alternative to the message of a refusal. The function report
+// prints the option that overrides the refusal after these lines, so the user sees the alternatives
+// first.
 func withSafeWays(refusal error, ways ...string) error {
 	for _, way := range ways {
 		refusal = fmt.Errorf("%w\nweir: %s", refusal, way)
@@ -96,7 +97,8 @@ func effectOf(remedy *upgrade.Remedy) string {
 // commandFor returns the command line of another weir command for the same job. The words in flags
 // come first. The user's own flags follow if that command takes them. Left out are --file, --from,
 // --savepoint and --also, which the other command sets for itself, and --accept, whose consent was
-// for another plan. The command after -- is left out too, because its arguments may hold secrets.
+// for another plan. The user's roll command, which follows "--" on the command line, is left out
+// too, because its arguments may hold secrets.
 func (r *rollCommand) commandFor(command string, flags ...string) string {
 	words := append([]string{"weir", command, r.file}, flags...)
 	other, _, _ := r.cmd.Root().Find([]string{command}) // it exists

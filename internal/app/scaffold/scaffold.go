@@ -46,7 +46,7 @@ type Source struct {
 	// Unfit counts the sampled values that do not have the format of the others.
 	Unfit int `json:"unfit"`
 
-	// expected describes the values that are not unfit.
+	// expected names the format that most values have, for messages, such as "JSON objects".
 	expected string
 	// values and keys locate the schemas of formats that have one.
 	values, keys serde.Options
@@ -102,6 +102,8 @@ func Describe(ctx context.Context, catalog *serde.Catalog, topic string, sample 
 		slices.DeleteFunc(slices.Clone(sample), func(r *scan.Record) bool { return r.Key == nil }))
 }
 
+// mostlyFramed reports whether more than half of the records have a schema ID. It looks at their
+// keys if key is true, and otherwise at their values.
 func mostlyFramed(records []*scan.Record, key bool) bool {
 	return 2*countFramed(records, key) > len(records)
 }
@@ -142,8 +144,10 @@ func (s *Source) describeKeys(ctx context.Context, catalog *serde.Catalog, keys 
 	case framed && catalog != nil:
 		s.keys, s.keyType, err = findSchema(ctx, catalog, serde.Options{Topic: s.Topic, Key: true}, keys)
 		s.KeyFormat = s.keys.Format
+	// With Debezium's envelope, the key format defaults to that of the values. Here only the values
+	// have a schema, so the keys need a format of their own.
 	case s.Envelope == envelope.Debezium && s.values.Format != "" && len(keys) > 0:
-		s.KeyFormat = "json" // with an envelope, it accepts plain text too
+		s.KeyFormat = "json" // with an envelope, this format also accepts keys in plain text
 	}
 	return err
 }
@@ -159,7 +163,8 @@ func findSchema(
 	}
 	candidates := []serde.Options{o}
 	if len(names) > 0 {
-		// A Protobuf file has several messages, so the names also serve under the topic's subject.
+		// The names are also passed with the default strategy "", whose subject is named after the
+		// topic. There they select among the several messages that a Protobuf file can have.
 		candidates = nil
 		for _, strategy := range []string{"", serde.TopicRecordStrategy, serde.RecordStrategy} {
 			candidates = append(candidates, serde.Options{Topic: o.Topic, Key: o.Key, Strategy: strategy, Records: names})
@@ -181,7 +186,7 @@ func findSchema(
 			"write the pipeline by hand, with the subject in the source's schema section", o.Topic, part)
 }
 
-// maxRecordNames limits the event types of a source.
+// maxRecordNames is the most names that recordNames returns.
 const maxRecordNames = 100
 
 // recordNames returns the sorted full names of the Avro records or Protobuf messages in a sample.

@@ -22,7 +22,8 @@ var script = template.Must(template.New("").Funcs(template.FuncMap{
 	"name": syntax.QuoteName, "text": literal, "join": strings.Join,
 }).Parse(scriptText))
 
-// literal returns the value of an option that stands for exactly s.
+// literal returns s as a quoted SQL string for the value of an option. It escapes any text that
+// would be expanded as a reference to an environment variable.
 func literal(s string) string { return syntax.QuoteString(envref.Escape(s)) }
 
 // withClause has the options of a table, each as 'KEY' = 'VALUE'.
@@ -113,7 +114,7 @@ func (t *Table) inputOptions(registry []string) *withClause {
 		w.add("connector", connector.Pipeline)
 		w.add("stream", "input")
 		return w
-	case t.isDebezium():
+	case t.isDebezium(): // change events have the key in their rows, so no key options are needed
 		w.addTopic(t.Topic, false, tableKey{}, t.format())
 	default:
 		w.addTopic(t.Topic, t.hasPrimaryKey(), t.key, t.format())
@@ -179,11 +180,14 @@ func (t *Table) output() string {
 	}
 
 	w := new(withClause)
-	if t.isDebezium() && !t.hasPrimaryKey() { // no topic takes changing rows without a key
+	// Updates and deletions can be written to a topic only with a key. Without one, the script
+	// discards its output.
+	if t.isDebezium() && !t.hasPrimaryKey() {
 		w.add("connector", connector.Blackhole)
 		return w.String()
 	}
 	w.addTopic(t.Topic+"-copy", t.hasPrimaryKey(), key, format)
+	// If the sampled timestamps have a T between the date and the hour, the copy must write it too.
 	if t.writesT() && key.format == connector.JSON {
 		w.add("key.json.timestamp-format.standard", "ISO-8601")
 	}
@@ -196,7 +200,7 @@ func (t *Table) output() string {
 	return w.String()
 }
 
-// selectList returns the text between SELECT and FROM. It is a star, unless some column needs a
+// selectList returns the text between SELECT and FROM. It is "*", unless some column needs a
 // conversion to be written as the sample has it.
 func (t *Table) selectList() string {
 	var items []string

@@ -20,9 +20,10 @@ type tableKey struct {
 	prefix     string
 }
 
-// findKey sets t.key. A key that the values do not repeat gets columns of its own. A key that is an
-// object may be repeated in columns with the names of its members, and a plain key in exactly one
-// column. The keys are not read if a sampled record has none.
+// findKey sets t.key. Values often repeat the key of their record, and the table then uses those
+// columns for the key. For a key that is an object, they are the columns with the names of its
+// members. For a plain key, exactly one column must equal it. A key that the values do not repeat
+// gets columns of its own. The table does not read the keys at all if a sampled record has none.
 func (t *Table) findKey(rows []sampledRow) {
 	if slices.ContainsFunc(rows, func(r sampledRow) bool { return r.key.Form == tail.Null }) {
 		return
@@ -41,7 +42,9 @@ func (t *Table) findKey(rows []sampledRow) {
 	// The key is the text of an integer column, which the CSV format parses.
 	case len(same) == 1:
 		t.key = tableKey{columns: []string{same[0].Name}, format: connector.CSV}
-	case t.isDebezium(), t.NeedsPipeline(): // these tables take their keys from their rows
+	// A table of change events, or one that a pipeline file must decode (NeedsPipeline), takes its
+	// key from its rows. So it gets no separate key columns.
+	case t.isDebezium(), t.NeedsPipeline():
 	case names != nil:
 		t.addKeyColumns(members, format)
 	case slices.ContainsFunc(rows, func(r sampledRow) bool { return r.key.Form != tail.Text }):
@@ -92,7 +95,9 @@ func (t *Table) repeatsKey(rows []sampledRow, names []string) bool {
 	if slices.ContainsFunc(names, func(name string) bool { return !t.hasColumn(name) }) {
 		return false
 	}
-	if t.isDebezium() { // its keys may have another converter, and so another spelling
+	// Debezium may write keys and values with different Kafka Connect converters, so equal values
+	// can have different bytes. Only the names are compared then.
+	if t.isDebezium() {
 		return true
 	}
 
@@ -153,6 +158,7 @@ func (t *Table) addKeyColumns(members []column, format string) {
 	}
 }
 
+// keyColumn returns the column for s, a member that was seen in the sampled JSON keys.
 func (s *seen) keyColumn() column {
 	c := newColumn(s.name, s.sqlType(0))
 	c.losesDigits = c.Type.Holds(types.Decimal)

@@ -22,8 +22,11 @@ func ValueSchema(
 	s := Source{Topic: topic}
 	switch err := s.fromSchema(ctx, catalog, values); {
 	case err == nil:
+		// Records has the record names in the sample, and would exclude older values with other
+		// names. It is needed only to name the subjects of a record strategy, or to select the
+		// messages of a Protobuf file.
 		if s.values.Strategy == "" && s.values.Format != serde.Protobuf {
-			s.values.Records = nil // records before the sample may have other names
+			s.values.Records = nil
 		}
 		return catalog.Reader(ctx, s.values)
 	case len(values) > 0 || registry.Unavailable(err):

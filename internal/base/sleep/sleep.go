@@ -22,12 +22,14 @@ func For(ctx context.Context, d time.Duration) error {
 }
 
 // NextTick returns the first multiple of period after now, which is at most one period later.
-// Periodic work that waits for such times shares its wake-ups. Those are most of the cost of an idle process.
+// Periodic tasks that all wait for such times wake the process together instead of one by one.
+// Wake-ups are most of the cost of an idle process.
 func NextTick(now time.Time, period time.Duration) time.Time {
 	return now.Add(period - now.Sub(now.Truncate(period))) // Truncate alone would drop the monotonic reading
 }
 
-// ForTick is For until the NextTick.
+// ForTick waits until the next multiple of period; see NextTick. If ctx ends first, it returns the
+// cause.
 func ForTick(ctx context.Context, period time.Duration) error {
 	return For(ctx, time.Until(NextTick(time.Now(), period)))
 }

@@ -10,10 +10,11 @@ import (
 	"time"
 )
 
-// A firewall that loses its table silences all open connections at once. A recovery uses them one
-// after another, so their timeouts would add up. After one timeout, each connection that was silent
-// at that time is therefore replaced before its next request. Requests in flight keep their own
-// timeouts, because the broker may only be slow.
+// A firewall or NAT that loses its table of connections silently drops the packets of all open
+// connections. A recovering job uses those connections one after another, so their timeouts would
+// add up. After one timeout, each connection that was silent at that time is therefore suspect, and
+// is replaced before its next request. Requests in flight keep their own timeouts, because the
+// broker may only be slow.
 
 // maxUsed limits the addresses that a History remembers. At the limit, it forgets them all.
 const maxUsed = 4096
@@ -47,8 +48,9 @@ func (o Options) WithNewHistory(logger *slog.Logger) Options {
 	return o
 }
 
-// noteUse remembers that the process has needed a particular broker, for KnownBroker.InUse. Control
-// requests and probes do not count, because they also go to brokers that the job does not need.
+// noteUse remembers that the process has needed a particular broker, for KnownBroker.InUse.
+// Connections for Control (metadata and administration) and Probe (KnownBroker.Probe) do not count,
+// because they also go to brokers that the job does not need.
 func (h *History) noteUse(key connKey) {
 	if key.purpose == Control || key.purpose == Probe {
 		return
@@ -80,7 +82,7 @@ func (h *History) suspectUpTo(t time.Time) {
 // activity tracks the requests of one connection. Any goroutine may use it.
 type activity struct {
 	history *History
-	// timeout is that of a response.
+	// timeout is how long the connection waits for a response.
 	timeout  time.Duration
 	inFlight atomic.Int32
 	// answered is the time of the last response, or nil.
@@ -89,9 +91,10 @@ type activity struct {
 
 func (a *activity) begin() { a.inFlight.Add(1) }
 
-// end records the outcome of a request. If a connection that has worked before times out, all
-// connections become suspect that have had no response in the second half of that timeout. The
-// timeout of a new connection says nothing about old ones.
+// end records the outcome of a request. If a connection that has worked before times out, the
+// network may have dropped the other connections too. They become suspect, except those that have
+// had a response in the second half of that timeout, and so have worked since the trouble began.
+// The timeout of a connection that has never had a response says nothing about the others.
 func (a *activity) end(err error) {
 	switch {
 	case err == nil:

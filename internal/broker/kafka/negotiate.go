@@ -67,14 +67,16 @@ func (e *UnsupportedError) Error() string {
 // Unwrap returns UNSUPPORTED_VERSION, which makes the error Permanent.
 func (e *UnsupportedError) Unwrap() error { return sarama.ErrUnsupportedVersion }
 
-// OperatorDecides marks errors that no restart can fix.
+// OperatorDecides marks the error as one that no restart can fix. failure.NeedsIntervention in the
+// sidecar tests for this method, so that the job stops for an administrator instead of retrying.
 func (e *UnsupportedError) OperatorDecides() bool { return true }
 
 // Unsupported reports whether err says that a broker lacks an API or a version of it.
 func Unsupported(err error) bool { return errors.Is(err, sarama.ErrUnsupportedVersion) }
 
-// Lacks returns the needs that a broker of the cluster does not meet. It asks any one broker,
-// until ctx ends. Each request is checked again against the broker that it goes to.
+// Lacks returns the needs that a broker of the cluster does not meet. It asks any one broker, and
+// retries until ctx ends. Brokers may differ in their versions, so every later request is still
+// checked against the versions of the broker that it goes to.
 func (c *Cluster) Lacks(ctx context.Context, needs ...Need) ([]Need, error) {
 	const op = "ask for the supported API versions"
 	var versions wire.Versions
@@ -102,7 +104,9 @@ func (c *Conn) versions() (wire.Versions, error) {
 	if _, err := c.Connected(); err != nil {
 		return nil, c.explain(err, noAPI)
 	}
-	if c.session.versions.Load() == nil { // sarama carries on after its own request has failed
+	// sarama sends ApiVersions when it connects, but reports the connection as established even if
+	// that request has failed. The versions are then unknown, so ask again.
+	if c.session.versions.Load() == nil {
 		if _, err := c.ApiVersions(&sarama.ApiVersionsRequest{}); err != nil {
 			return nil, err
 		}
@@ -134,7 +138,9 @@ func (c *Conn) explain(err error, api API) error {
 	return err
 }
 
-// refusedLocally reports whether err is from a request that was never sent, on a usable connection.
+// refusedLocally reports whether the request was never sent because the broker lacks its version,
+// while the connection is still open. Unlike after other errors, the caller can keep the
+// connection.
 func (c *Conn) refusedLocally(err error) bool {
 	if !Unsupported(err) {
 		return false

@@ -27,10 +27,12 @@ type Options struct {
 	SASL SASL
 	// DialTimeout bounds the opening of a connection; 2 s where it is zero.
 	DialTimeout time.Duration
-	// ControlTimeout bounds a control or transaction request; 5 s where it is zero. A stopped broker accepts and never
-	// answers, so this is also the time it takes to notice one.
+	// ControlTimeout limits a request for metadata, offsets, administration or a transaction. Zero
+	// means 5 s. A frozen broker still accepts connections but never responds, so this is also the
+	// time it takes to notice one.
 	ControlTimeout time.Duration
-	// RequestTimeout bounds a produce request on the broker, and fetches on top of their wait; 10 s where it is zero.
+	// RequestTimeout limits how long the broker may take for a produce request, and for a fetch
+	// beyond the time that the fetch asks it to wait for records. Zero means 10 s.
 	RequestTimeout time.Duration
 	// MaxRequestBytes limits a produce request; see RequestRoom. Zero means DefaultMaxRequestBytes.
 	MaxRequestBytes int
@@ -76,7 +78,8 @@ func (t TLS) Format(s fmt.State, _ rune) {
 // content.
 func (t TLS) Watched() TLS { return t.WatchedAs("kafka.tls") }
 
-// WatchedAs is Watched for files that messages attribute to the given section.
+// WatchedAs is like Watched. section is the place in the configuration, such as kafka.tls, that
+// messages about the files name.
 func (t TLS) WatchedAs(section string) TLS {
 	if t.files == nil && (t.CA != "" || t.Cert != "") {
 		t.files = new(secret.NewClientTLS(section, t.CA, t.Cert, t.Key, t.Stores))
@@ -160,8 +163,9 @@ const (
 	defaultDialTimeout    = 2 * time.Second
 	defaultControlTimeout = 5 * time.Second
 	defaultRequestTimeout = 10 * time.Second
-	// produceSlack is what a produce connection waits beyond the request's own timeout, for the verification of a
-	// transaction's first write, which that timeout does not bound.
+	// produceSlack is how much longer a produce connection waits than the timeout in the request.
+	// Before a transaction's first write to a partition, the broker checks with the transaction
+	// coordinator (KIP-890), and the request's timeout does not cover that check.
 	produceSlack = 5 * time.Second
 )
 

@@ -36,13 +36,15 @@ func (c *Cluster) GroupCoordinator(group string) *Coordinator {
 	return &Coordinator{cluster: c, kind: sarama.CoordinatorGroup, key: group}
 }
 
-// asksAgain is how long requests may fail before the coordinator is looked up again. A partitioned
-// broker does not know that it was replaced.
+// asksAgain is how long requests may fail before the coordinator is looked up again, whatever the
+// error. A broker that is cut off from the cluster does not know that another has become the
+// coordinator, and so never responds with NOT_COORDINATOR.
 const asksAgain = 5 * time.Second
 
 // Do sends a request to the coordinator. It retries until the request succeeds, ctx ends, or the
-// error has class Fenced, Witness or Stop. An error code is returned as an *Error that names op.
-// tried, if not nil, is called with each retried error.
+// error has a class that permits no retry: Fenced, Witness (the transaction is in doubt) or Stop;
+// see Class. r is the kind of request, on which the class of an error depends. An error code is
+// returned as an *Error that names op. tried, if not nil, is called with each retried error.
 func (co *Coordinator) Do(ctx context.Context, r Request, op string, tried func(error),
 	request func(*sarama.Broker) (sarama.KError, error),
 ) error {
@@ -122,7 +124,8 @@ func AnyBroker[T any](ctx context.Context, c *Cluster, request func(*sarama.Brok
 }
 
 // anyConn tries request on one broker after the other. Unlike AnyBroker, it passes the connection
-// itself.
+// itself. After a rejected login that is worth a retry, outlastRefusals repeats the whole round for
+// a limited time.
 func anyConn[T any](ctx context.Context, c *Cluster, request func(*Conn) (T, error)) (T, error) {
 	return outlastRefusals(ctx, func() (T, error) { return tryEachBroker(ctx, c, request) })
 }

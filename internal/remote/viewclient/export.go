@@ -6,8 +6,12 @@ import (
 	"net/url"
 )
 
-// Export writes all rows of a view at one checkpoint, as JSON lines. It reads the start of a stream,
-// because the pages of a list can have different checkpoints. After an error, the lines are incomplete.
+// Export writes all rows of a view at one checkpoint, as JSON lines. After an error, the lines are
+// incomplete.
+//
+// It does not list the rows page by page, because the pages can be from different checkpoints. It
+// opens the view's stream of changes, which begins with all rows, and stops at the first checkpoint
+// event.
 func (c *Client) Export(ctx context.Context, view string, to io.Writer) (AsOf, error) {
 	s, err := c.openStream(ctx, request{view: view, query: url.Values{}})
 	if err != nil {

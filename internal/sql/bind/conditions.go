@@ -48,7 +48,8 @@ func (b *Binder) And(first, second *expr.Expr) *expr.Expr {
 	return b.Apply(second.Pos, "AND", first, second)
 }
 
-// AllTrue returns a condition that is never null, or nil without conditions.
+// AllTrue returns (a IS TRUE) AND (b IS TRUE) for the conditions a, b and so on. Unlike a plain
+// AND, that is never null. It returns nil if there are no conditions.
 func AllTrue(b *Binder, conditions []*expr.Expr) (all *expr.Expr) {
 	for _, e := range conditions {
 		next := b.Apply(e.Pos, "IS TRUE", e)

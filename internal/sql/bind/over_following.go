@@ -49,11 +49,12 @@ func (o *overBinder) inFrame(name string, t types.Type, arg *expr.Expr) *expr.Ex
 		return parts[0]
 	}
 
+	// LEAD takes no frame, so it is bound without the limit on the preceding rows.
 	unframed := *o
 	unframed.preceding = Unbounded
 	for i := range o.following {
 		next := unframed.over("lead", arg.Type, arg, expr.IntLiteral(i+1))
-		if name == "count" { // its argument is a condition
+		if name == "count" { // the argument of count is a boolean, which is added as 0 or 1
 			next = expr.CastTo(next, t)
 		}
 		parts = append(parts, next)

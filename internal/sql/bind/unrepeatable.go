@@ -9,9 +9,12 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// The checker copies expressions, and a row that is taken back must have the values that it had
-// when it was new. So a call such as RAND() is treated like a call of a user's function. One
-// operator then supplies its value as a field, and stores it with a row that can change.
+// A call such as RAND() must not be evaluated twice for one row. That could happen for two reasons:
+// the compiler copies expressions, and a row that is retracted must have the same values as when it
+// was emitted. So such a call is treated like a call of a user's function. One operator then
+// supplies its value as a field, and stores that value if the row can change later.
+//
+// A site identifies a call in the script. All calls with the same site share one value for each row.
 
 // bindUnrepeatable checks a call whose value does not follow from its arguments: RAND,
 // RAND_INTEGER, UUID or CURRENT_WATERMARK.
@@ -55,7 +58,7 @@ func random(b *Binder, e *syntax.Expr, args []*expr.Expr) *expr.Expr {
 }
 
 // currentWatermark checks CURRENT_WATERMARK, whose only argument must be the event time of the
-// query's rows. All its calls have the same site, so they share one value for each row.
+// query's rows. All its calls get the site "any", so they share one value for each row.
 func currentWatermark(b *Binder, names Resolver, at syntax.Pos, args []*expr.Expr) *expr.Expr {
 	s, inQuery := names.(QueryNames)
 	if !inQuery || len(args) != 1 || !s.IsEventTime(args[0]) {
@@ -64,9 +67,9 @@ func currentWatermark(b *Binder, names Resolver, at syntax.Pos, args []*expr.Exp
 	return supplied(b, function.SuppliedWatermark, "any", types.Of(args[0].Type.Kind))
 }
 
-// supplied returns a call whose value an operator with the verb apply computes once for each row.
-// name is the built-in function that it runs. site identifies the call in the script, so that all
-// copies of that call share one value.
+// supplied returns a call that an operator with the verb "apply" computes once for each row, as it
+// does for a user's function. name is the built-in function that it runs. All copies of the call
+// have the same site, and so share one value.
 func supplied(b *Binder, name, site string, t types.Type) *expr.Expr {
 	b.SuppliesValues = true
 	arguments := b.Apply(0, "NAMED_ROW", expr.StringLiteral("call"), expr.StringLiteral(site))

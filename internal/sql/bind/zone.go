@@ -17,7 +17,8 @@ var localParts = []string{
 // inZone returns the form of a checked call that respects the session's zone. Its instants are
 // converted to local times where the function reads their date or hour. The arguments are (unit,
 // time) for EXTRACT, (unit, from, to) for TIMESTAMPDIFF, and (time, unit) for FLOOR and CEIL.
-// TIMESTAMPDIFF needs the zone only between an instant and a local time.
+// TIMESTAMPDIFF needs the zone only between an instant and a local time. Zone.Shifts reports
+// whether an argument is an instant.
 func (b *Binder) inZone(call *expr.Expr) *expr.Expr {
 	z, args, at := b.Zone, slices.Clone(call.Args), call.Pos
 	if z == "" || call.Op != expr.Call || len(args) == 0 {
@@ -33,7 +34,7 @@ func (b *Binder) inZone(call *expr.Expr) *expr.Expr {
 		return b.roundInZone(call)
 	case call.Name == "UNIX_TIMESTAMP" && len(args) == 1:
 		return b.Apply(at, "EXTRACT", expr.StringLiteral("EPOCH"), z.FromLocal(args[0]))
-	default:
+	default: // a function that formats or parses a time gets the zone as a further argument
 		args = z.WithPattern(call.Name, args)
 	}
 	return b.Apply(at, strings.ToUpper(call.Name), args...)
@@ -43,7 +44,8 @@ func (b *Binder) inZone(call *expr.Expr) *expr.Expr {
 // some zones an hour, starts at another instant than in UTC.
 func (b *Binder) roundInZone(call *expr.Expr) *expr.Expr {
 	unit, _ := types.UnitOf(call.Args[1].Name)
-	if unit.Digits > 0 { // offsets are whole seconds
+	// The unit is MICROSECOND or NANOSECOND. Zone offsets are whole seconds, so the zone has no effect.
+	if unit.Digits > 0 {
 		return call
 	}
 
@@ -54,6 +56,7 @@ func (b *Binder) roundInZone(call *expr.Expr) *expr.Expr {
 		return b.Zone.Cast(rounded, call.Type)
 	}
 	// An hour occurs twice when the clocks go back, so a local time would not tell which one is meant.
+	// So the instant is moved by the distance between the local time and its rounded value.
 	millis := expr.StringLiteral("MILLISECOND")
 	moved := b.Apply(at, "TIMESTAMPADD", millis, b.Apply(at, "TIMESTAMPDIFF", millis, local, rounded), instant)
 	return expr.CastTo(moved, call.Type)
@@ -64,7 +67,7 @@ func (b *Binder) roundInZone(call *expr.Expr) *expr.Expr {
 // converted.
 func (b *Binder) tryCast(at syntax.Pos, arg *expr.Expr, to types.Type) *expr.Expr {
 	inUTC := expr.New(expr.Cast, "TRY_CAST", to, arg)
-	if b.Zone.Towards(arg, to) == arg {
+	if b.Zone.Towards(arg, to) == arg { // the cast needs no conversion between zones
 		return inUTC
 	}
 	return b.Apply(at, "CASE", b.Apply(at, "IS NULL", inUTC), expr.Null(), b.Zone.Cast(arg, to))

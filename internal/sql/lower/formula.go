@@ -13,10 +13,10 @@ import (
 
 // The lowering writes expressions into the pipeline file as text. To move the calls of user
 // functions into operators of their own (user_functions.go), it must change them afterward. This
-// file finds the expressions in the file, parses them again, and writes them back. A guard is a
-// condition under which an error of the expression is ignored.
+// file finds the expressions in the file, parses them again, and writes them back. An expression may be
+// followed by guards: its error is ignored for a row that fails one of those conditions.
 
-// These patterns match what the function expression writes.
+// These patterns match the text sql("...", ...) that expression() returns.
 var (
 	quotedText = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
 	sqlForm    = regexp.MustCompile(`sql\((?:` + quotedText.String() + `(?:, )?)+\)`)
@@ -24,10 +24,11 @@ var (
 
 // formula is a value of a Document with expressions in it, such as sum(sql("...")).
 type formula struct {
+	// section is the YAML key with that value.
 	section
 	// forms has, for each sql(...), the expression and then its guards.
 	forms [][]*expr.Expr
-	// asRead is the result of text before any change.
+	// asRead is what formula.text returned before any change.
 	asRead string
 }
 
@@ -97,8 +98,9 @@ func (f formula) callsFunction() bool {
 	return slices.ContainsFunc(f.forms, func(parts []*expr.Expr) bool { return parts[0].CallsFunction() })
 }
 
-// write stores the expressions in the Document. It leaves out the guards that would need a call.
-// A formula without a change keeps its spelling, which checkpoints store.
+// write stores the expressions in the Document. It leaves out the guards that still call a user's
+// function, because only an operator of its own can make such a call. A formula without a change
+// keeps its original text, because checkpoints store that text.
 func (f formula) write() {
 	for i, parts := range f.forms {
 		f.forms[i] = append(parts[:1], slices.DeleteFunc(parts[1:], (*expr.Expr).CallsFunction)...)

@@ -29,16 +29,19 @@ type keyRoute struct {
 // are left out.
 func (u *arrivalUse) routes() []keyRoute { return keyRoute{}.follow(u.input, copiedBy(u.key)) }
 
-// follow continues a route upstream from r, in which the expressions parts hold the key. It returns
-// a route for each table that it reaches, so a union can give several. It drops a route that meets
-// changing rows, or a rank or an OVER that is partitioned by the key.
+// follow continues a route upstream from r. parts are the expressions that read the key from the
+// rows of r. It returns a route for each table that it reaches, so a union can give several.
+//
+// It drops a route that meets changing rows. It also drops one that meets a rank or an OVER that is
+// partitioned by the key. Such a step either sorts its input, or is itself a use of the order and
+// has its own routes.
 func (route keyRoute) follow(r *relation.Relation, parts []*expr.Expr) (routes []keyRoute) {
 	r, parts = throughQueries(r, parts)
 	switch side := streamSide(r); {
 	case r.Table != nil:
 		route.table, route.declared = r, isPartitionedBy(r, parts)
 		return []keyRoute{route}
-	case side != nil:
+	case side != nil: // r is a lookup or an UNNEST, and side is its input stream
 		if r.Join != nil {
 			route.lookups = append(slices.Clip(route.lookups), r)
 		}
@@ -49,7 +52,7 @@ func (route keyRoute) follow(r *relation.Relation, parts []*expr.Expr) (routes [
 	case r.Updating:
 		return nil
 	case r.Rank != nil, r.Over != nil:
-		if isPartitionedBy(r, parts) { // such a step is a use of its own, or sorts
+		if isPartitionedBy(r, parts) {
 			return nil
 		}
 		route.regrouping = r

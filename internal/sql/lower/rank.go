@@ -12,11 +12,15 @@ import (
 // This file writes the operators for ROW_NUMBER, RANK and LIMIT. The first row of each key becomes
 // the verb deduplicate, and other rankings become top. The steps that give a table the key of its
 // sink are ranks too, and become last_row, top or aggregate.
+//
+// relation.RankKind tells these apart. Top keeps the best rows, and First passes the first row of a
+// stream. Regroup gives the rows of a top-N another key, and Rekey gives a table the key of a sink.
 
 // rank writes a top-N or a deduplication.
 func (l *lowering) rank(r *relation.Relation) stream {
 	k := r.Rank
-	// Readers with different limits have a Rank each, and those share the operators of their input.
+	// Queries that filter one ROW_NUMBER with different limits, such as rn <= 3 and rn <= 10, get a
+	// Rank each. Those share their input, so its operators are written only once.
 	s, done := l.built[k.Input]
 	if !done {
 		s = l.steps(k.Input)
@@ -65,7 +69,9 @@ func rankRole(k *relation.Rank) string {
 	return "last"
 }
 
-// candidates computes the rows that r ranks. A changing row is stored with its value of the wall clock.
+// candidates writes the operator that computes the rows that r ranks. That is usually a map. If the
+// rows can change and a column reads the wall clock, it is a map_once, which stores its results.
+// Otherwise the retraction of a row would have another time than the row itself.
 func (l *lowering) candidates(s *stream, r *relation.Relation) {
 	in := r.Rank.Input
 	columns := slices.Concat(r.Rank.Fields, in.Hidden)
@@ -80,7 +86,8 @@ func (l *lowering) candidates(s *stream, r *relation.Relation) {
 	}
 }
 
-// latestOption returns the value of last_row or top.latest.
+// latestOption returns the value of the option last_row or top.latest. "unique" declares that no
+// two input rows have the same key.
 func latestOption(k *relation.Rank) string {
 	if k.UniqueKey {
 		return "unique"
@@ -92,8 +99,10 @@ func latestOption(k *relation.Rank) string {
 // the watermark.
 //
 // A ranking of a stream would wait if it has a TTL or becomes final with a window. Unless the
-// script asks for the order of time, it takes its records on arrival instead, as one by PROCTIME()
-// does. The exception is a ranking that a join or a window reads by event time (expiry.versions).
+// script asks for the order of time, it takes its records on arrival instead, like a ranking that
+// is ordered by PROCTIME().
+//
+// The exception is a ranking that a join or a window reads by event time (expiry.versions).
 // If that is a deduplication with a TTL, it sorts only for such readers, with on_demand.
 func (l *lowering) rankOrder(o section, r *relation.Relation) {
 	k, inTimeOrder := r.Rank, l.Script.Session.InTimeOrder
@@ -170,7 +179,7 @@ func (l *lowering) rankBound(r *relation.Relation) string {
 		return "state is bounded by the rows of the input"
 	case l.expiry.ttl[r] != "", k.Deduplicates && connector.Expires(k.TTL):
 		return "state expires after " + k.TTL
-	// No warning is due if the script accepts the growth, if there is only one partition, or in a
+	// No warning is due if the script accepts the growth, if the query has no PARTITION BY, or in a
 	// local run.
 	case k.TTL == connector.Forever, len(k.Key.Args) == 0, l.Local != nil:
 	case k.Deduplicates:

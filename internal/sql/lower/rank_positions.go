@@ -8,16 +8,19 @@ import (
 	"github.com/weirstream/weir/internal/sql/relation"
 )
 
-// If each row of a top 10 has its position as its key, a new leader changes ten rows. If nothing
-// reads the position, a row can keep its key while it is in the list, and a new leader changes one.
-// This file checks whether any reader downstream can observe the position.
+// If each row of a top 10 has its position as its key, a new first row changes all ten. If nothing
+// reads the position, a row can keep its key while it is in the list, and a new first row changes
+// only one. This file checks whether any reader downstream can observe the position.
+//
 // In the code, the number is the result of ROW_NUMBER, RANK or DENSE_RANK.
 
 // showsPositions reports whether a result can depend on the position of a row in the top-N r. If none
 // can, each row keeps its key while it is in the list.
 func (l *lowering) showsPositions(r *relation.Relation) bool {
 	p := positions{demand: l.demand, number: r.Rank.Number}
-	if r.Rank.Ties != "" { // the number is then a column
+	// With RANK or DENSE_RANK, the number is an ordinary field of the row (expr.PlaceField). Reading
+	// it then does not observe the position in the key.
+	if r.Rank.Ties != "" {
 		return p.shownBehind(r, nil)
 	}
 	return p.shownBehind(r, numberReads{p.number})

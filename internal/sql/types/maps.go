@@ -5,6 +5,8 @@ import "slices"
 // MapOf returns the type of a MAP. key is scalar.
 func MapOf(key, value Type) Type {
 	l := link{Member: Member{Type: value}}
+	// A link is a node of the list of a type's members. Its key stays nil for STRING, so that the
+	// result is == to the same MAP from Nest.
 	if key.Kind != String {
 		l.key = key
 	}
@@ -45,8 +47,8 @@ func (t Type) Counted() (Type, bool) {
 }
 
 // Same reports whether a and b are equal, at any depth, apart from the type that CountsOf
-// remembers. The operator == tells the result of COLLECT from a declared MAP<STRING, INT>, and Same
-// does not.
+// remembers. So the result of COLLECT and a declared MAP<STRING, INT> are the Same, although they
+// differ for the operator ==.
 func Same(a, b Type) bool {
 	sameMember := func(x, y Member) bool { return x.Name == y.Name && Same(x.Type, y.Type) }
 	return a == b ||

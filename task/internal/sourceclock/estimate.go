@@ -10,15 +10,20 @@ import (
 // file estimates one from the Kafka timestamps. The estimate must not follow a producer with a fast
 // clock, because keys would then expire early.
 
-// maxLag bounds how long a partition without event time delays the expiry of state while it is quiet.
+// maxLag limits the lag that noteLag records, and so how long a quiet partition without event time
+// can delay the expiry of state.
 const maxLag = 24 * time.Hour
 
 // estimate advances the clock of a partition without event time by the Kafka timestamps of a batch.
-// It reports whether a record had one: the others do not keep a partition from becoming idle.
+// It reports whether any record had a usable timestamp. Records without one do not keep a partition
+// from becoming idle.
 //
-// In a backlog, only the later records show that a producer's clock was fast. So the last timestamp of
-// the batch counts, and not the greatest. If the batch ends behind a jump, the one before that counts.
+// In a backlog, a fast clock is recognized only because the following timestamps fall back. So the
+// estimate follows the last timestamp of the batch, and not the greatest. If the timestamps have
+// jumped up and not fallen back by the end of the batch, and more records follow, it follows the
+// last timestamp before the jump.
 func (p *partition) estimate(records []record.Record, now instant) (stamped bool) {
+	// A table that feeds a step with a TTL has its initial rows due before all other records.
 	if p.source.table && p.source.backlogGroup != nil {
 		p.markInitial(records)
 	}
@@ -45,7 +50,8 @@ func (p *partition) estimate(records []record.Record, now instant) (stamped bool
 	if stamped && last <= now.wall.Add(p.source.time.Ahead).UnixMilli() {
 		p.observe(last)
 		p.noteLag(now.wall)
-		if s.undelivered == 0 { // the first records of a burst seem to lag more
+		// Measure only at the end of a fetch, because its older records would overstate the lag.
+		if s.undelivered == 0 {
 			p.noteSteadyLag(now.watch)
 		}
 	}
@@ -59,7 +65,8 @@ func isTimestamp(at int64) bool { return at >= 0 && at <= record.MaxTime }
 // next, the jump is taken back. beforeJump is record.EndOfTime then, and before any jump.
 type course struct{ last, beforeJump int64 }
 
-// newCourse returns a course that begins after the records that p has read.
+// newCourse returns a course that continues from the last believed time of p. Before the first
+// record of the attempt (judged is false), it continues from the restored greatest time.
 func (p *partition) newCourse() course {
 	if !p.future.judged {
 		return course{p.clock.Greatest, record.EndOfTime}
@@ -93,7 +100,8 @@ func (p *partition) markInitial(records []record.Record) {
 
 // noteSteadyLag sets steadyLag once the partition has stayed about equally far behind the wall
 // clock for defaultQuiet. A mirror that lags behaves like that. A producer that loads history does
-// not, because its timestamps advance at another pace than the wall clock.
+// not, because its timestamps advance at another pace than the wall clock. A quiet partition lets
+// Front.Settled rise only after it has been quiet for at least steadyLag; see partition.settled.
 func (p *partition) noteSteadyLag(watch time.Time) {
 	if p.reach.isStale(watch) || (p.quiet.lag-p.firstLag).Abs() > defaultQuiet {
 		p.steadyLag, p.firstLag, p.lagging = 0, p.quiet.lag, watch
@@ -106,8 +114,9 @@ func (p *partition) noteSteadyLag(watch time.Time) {
 // only after it has been quiet for that long, because its estimate then jumps to the wall clock. A
 // mirror that is three hours behind can thus pause for three hours before its keys expire.
 //
-// Records older than maxLag count only if they arrived during this attempt. Otherwise every backfill
-// of a topic with a disused partition would keep all its keys for a day.
+// A lag beyond maxLag counts as zero, unless the partition has received records since the attempt
+// began (arrived). Otherwise a partition whose last record was written long ago would look like a
+// lagging mirror, and a backfill of its topic would expire no key for a day.
 func (p *partition) noteLag(now time.Time) {
 	lag, arrived := now.Sub(time.UnixMilli(p.clock.Greatest)), p.startEnd >= 0 && p.offset > p.startEnd
 	// The idle period covers a short lag anyway.

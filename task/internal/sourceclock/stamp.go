@@ -7,10 +7,11 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Timed steps sort records by their due time. That is normally the event time, and the record then
-// needs no stamp. This file stamps the exceptions: a record behind the watermark of its partition
-// is due at that watermark, and the initial rows of a table are due before all other records. It
-// also counts why records were behind, for the notices of the job.
+// Steps that go by event time sort records by their due time. That is normally the event time
+// itself. Where it differs, the record carries it in a record.Stamp, which this file sets: a record
+// behind the watermark of its partition is due at that watermark, and the initial rows of a table
+// are due before all other records. The file also counts why records were behind, for the notices
+// (runtime warnings) of the job.
 
 // report is what a source counts about the times of its records.
 type report struct {
@@ -24,7 +25,8 @@ type report struct {
 
 // history has the facts about one partition that explain why a record is behind its watermark.
 type history struct {
-	// start is the watermark at the start of the attempt. added is true if no checkpoint had it.
+	// start is the watermark at the start of the attempt. added is true if the restored checkpoint
+	// had no event-time clock for the partition.
 	start int64
 	added bool
 	// last is the last record that was ahead of its Kafka timestamp. greatest is the last such
@@ -76,9 +78,12 @@ func (p *partition) stamp(r *record.Record, hasTime bool) {
 	}
 
 	s := p.source
+	// After an edit has given the source event time, the partition keeps using Kafka timestamps
+	// until the two times of a record agree (handover.go).
 	if p.onKafkaTime {
 		p.compareClocks(r)
 	}
+	// The restored watermark lay in the far future and was set aside; see doubt in future.go.
 	if p.future.stored != nil {
 		p.resolveDoubt(r.Timestamp)
 	}
@@ -88,7 +93,8 @@ func (p *partition) stamp(r *record.Record, hasTime bool) {
 		r.Stamp = s.initial
 	case r.Timestamp < p.clock.Watermark:
 		r.Stamp = &record.Stamp{Due: p.clock.Watermark}
-		// The partition's own records cannot have raised the watermark this far.
+		// Count the record as delayed by idleness if the partition's own records cannot have raised
+		// the watermark this far.
 		if p.clock.Greatest == record.NoTime || p.clock.Watermark > p.clock.Greatest-s.disorder {
 			s.raised++
 		}
@@ -109,25 +115,33 @@ func (p *partition) stamp(r *record.Record, hasTime bool) {
 	}
 }
 
-// stampUntimed gives a record without an event time the time of its partition.
+// stampUntimed gives a record without an event time the greatest event time of its partition.
+//
+// If the partition has had no event time yet (isFirst), the record keeps its Kafka timestamp. That
+// may be later than the event times of the records that follow it, so it is not used as the due
+// time in a table or for a TTL.
 func (p *partition) stampUntimed(r *record.Record) {
 	s, isFirst := p.source, p.clock.Greatest == record.NoTime
 	if !isFirst {
 		r.Timestamp = p.clock.Greatest
 	}
 
-	// Such a record is no tombstone, and reaches a step with a TTL.
+	// A record counts for a TTL if it is no tombstone and its source feeds a step with a TTL. Only
+	// such sources have a backlog group.
 	countsForTTL := r.Value != nil && s.backlogGroup != nil
 	switch {
 	case p.isInitial(r):
 		r.Stamp = s.initial
 	case s.table && isFirst:
-		// The Kafka timestamp may be later than the event times that follow, whose rows must stay.
+		// Make the record due as early as possible. A tombstone that was due at its Kafka timestamp
+		// could delete rows that come after it in the partition.
 		r.Stamp = &record.Stamp{Due: max(p.clock.Watermark, record.Beginning+1)}
 	case countsForTTL && p.clock.Watermark == record.NoTime:
-		// The Kafka timestamp may be later than the event times that follow. A step that sorts places the record.
+		// There is no time to go by. This due time is a marker, for which the step with the TTL
+		// chooses a time itself; see unplaced in package keyed.
 		r.Stamp = &record.Stamp{Due: noRecords}
 	case countsForTTL && isFirst:
+		// Use the greatest event time that would give the present watermark.
 		r.Stamp = &record.Stamp{Due: p.clock.Watermark + s.disorder}
 	case r.Timestamp < p.clock.Watermark:
 		r.Stamp = &record.Stamp{Due: p.clock.Watermark}
@@ -139,8 +153,10 @@ func (p *partition) isInitial(r *record.Record) bool {
 	return p.source.time.Preload && r.Offset < p.clock.InitialEnd
 }
 
-// replaceFuture gives a record beyond time.ahead, which the partition does not follow, the time of the
-// partition. With its own time, it would end the TTL of its key.
+// replaceFuture handles a record whose event time is not believed (future.go), in a source with
+// time.invalid: keep. If that time is later than all others of the partition, and more than
+// time.ahead after the record was written, it is replaced as if it were missing. With its own time,
+// the record would make its key seem expired.
 func (p *partition) replaceFuture(r *record.Record) {
 	leads := p.clock.Greatest != record.NoTime && r.Timestamp > p.clock.Greatest
 	if !leads || r.Timestamp-p.writtenAt(r) <= p.source.time.Ahead.Milliseconds() {
@@ -177,8 +193,9 @@ func (p *partition) explainDelay(r *record.Record) (_ notice.Cause, millis, offs
 		}
 		return notice.Disorder, greatest - r.Timestamp, r.Offset
 	}
-	// r is in order in its partition. So idleness has raised the watermark since the start of the
-	// attempt, or the partition has started with it, as an added or as a restored one.
+	// r is in order in its partition, so something else has raised the watermark. Either the
+	// partition was idle during this attempt, or it started the attempt with that watermark. In the
+	// second case, a new partition was given the watermark, or a checkpoint had stored it.
 	cause := notice.Restored
 	if p.clock.Watermark != h.start && p.source.time.Idle > 0 {
 		cause = notice.Idleness
@@ -188,11 +205,14 @@ func (p *partition) explainDelay(r *record.Record) (_ notice.Cause, millis, offs
 	return cause, p.clock.Watermark - r.Timestamp, r.Offset
 }
 
-// fastClock returns how far the partition's greatest event time lay in the future, if r is delayed only
-// by that. Otherwise lead is 0. Records whose clocks are fast by the same amount are merely out of order.
+// fastClock tells whether r is behind the watermark only because a fast clock has set the
+// partition's greatest event time. If so, lead is how fast that clock was, and offset is that of
+// its record, or -1 if that is unknown. Otherwise lead is 0.
 func (p *partition) fastClock(r *record.Record) (lead, offset int64) {
 	s, h, greatest := p.source, p.history(), p.clock.Greatest
 	if fast := h.greatest; fast.lead > 0 && fast.time == greatest {
+		// Subtract from both times how far each was ahead of its Kafka timestamp. If r is still
+		// behind by more than the disorder, it is out of order regardless of the fast clock.
 		corrected := r.Timestamp
 		if h.last.offset == r.Offset {
 			corrected -= h.last.lead
@@ -202,7 +222,8 @@ func (p *partition) fastClock(r *record.Record) (lead, offset int64) {
 		}
 		return fast.lead, fast.offset
 	}
-	// After a restart, and without time.from, only the wall clock shows that a time lies in the future.
+	// The history is empty after a restart, and also if the event time is the Kafka timestamp
+	// itself (no time.from). Only the wall clock then shows that a time lies in the future.
 	if now := s.report.now().UnixMilli(); greatest-now > s.time.ClockTolerance().Milliseconds() && r.Timestamp <= now {
 		return greatest - now, -1
 	}

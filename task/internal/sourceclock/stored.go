@@ -39,8 +39,9 @@ func newStoredClocks(positions []record.Position, starting map[string]int64) sto
 }
 
 // of returns the clock with which a partition starts. An added partition or topic starts at the
-// watermark of its source. An added source starts where the operators that it feeds may have closed
-// their windows.
+// watermark of its source. An added source may feed operators that continue with their state and
+// have already closed windows. It starts at the highest watermark that they may have seen; see
+// topology.StartingWatermarks.
 func (s storedClocks) of(source *source, number int32) record.Clock {
 	clock := s.clocks[partitionName{source.name, number}]
 	// A test can plant this bug, to check that it would be found.
@@ -63,11 +64,14 @@ func (s storedClocks) of(source *source, number int32) record.Clock {
 		return clock
 	}
 	if low, known := s.lowest[name]; known {
-		// The source is not new, so no row of an added partition is initial content.
+		// The source is not new, so no row of an added partition belongs to the initial content of
+		// a table. Measured says that InitialEnd, the end of that content, is already known.
 		clock.Watermark, clock.Measured = low, true
 	} else if start, known := s.starting[name]; known {
 		clock.Watermark = start
-	} else if s.starting == nil { // an older coordinator does not tell which operators continue
+	} else if s.starting == nil {
+		// A coordinator of an earlier release sends no starting watermarks. Any operator may have
+		// closed windows, so take the highest watermark of all sources.
 		for _, low := range s.lowest {
 			clock.Watermark = max(clock.Watermark, low)
 		}
@@ -84,8 +88,9 @@ func (s storedClocks) continuesEstimate(source string, clock record.Clock) bool 
 	return !lostEventTime && (clock.Greatest > 0 || clock.Watermark == wasIdle)
 }
 
-// wasIdle is the record.Clock.Watermark of an idle partition without event time. Earlier releases
-// read it as a lag that has ended.
+// wasIdle is the record.Clock.Watermark of an idle partition without event time. For such a
+// partition, the field otherwise holds the time at which its lag ends (see Clock.Stored). Earlier
+// releases do not know this marker, and harmlessly read it as such a time in 1970.
 const wasIdle = 1
 
 // storedEstimate returns the times of record.Clock for a partition without event time whose lag
@@ -97,8 +102,9 @@ func (p *partition) storedEstimate() (watermark, greatest int64) {
 	return watermark, max(p.clock.Greatest, 0)
 }
 
-// resumeIdle lets a partition be idle as soon as a fetch finds no new record. A quiet table would
-// otherwise stop all expiry for the idle period after each restart.
+// resumeIdle restores a partition that was stored with wasIdle. It counts the idle period as
+// already over, so the partition is idle as soon as a fetch finds no new record. A quiet table
+// would otherwise stop all expiry for the idle period after each restart.
 func (p *partition) resumeIdle(now time.Time) {
 	if p.clock.Greatest == 0 {
 		p.clock.Greatest = record.NoTime
@@ -120,7 +126,7 @@ func (s storedClocks) lowestOf(source *source) int64 {
 
 // Stored returns what a checkpoint keeps of a partition. Without event time, Greatest is a Kafka
 // timestamp and the field Watermark has another use. It holds the wall-clock time at which the
-// partition's lag ends (quiet.until), or wasIdle, or 0.
+// partition may become idle despite its lag (quiet.until; see noteLag), or wasIdle, or 0.
 func (c *Clock) Stored(at record.SourcePartition) (clock record.Clock) {
 	p := c.byAt[at]
 	if p == nil {
@@ -133,9 +139,12 @@ func (c *Clock) Stored(at record.SourcePartition) (clock record.Clock) {
 
 	switch {
 	case p.source.timed():
+		// If a restored clock in the far future is still set aside (doubt in future.go), store it
+		// again. awaited is a time that is too far ahead to have raised the watermark yet.
 		own := cmp.Or(p.future.stored, &p.clock)
 		clock.Timed, clock.Watermark, clock.Greatest = true, own.Watermark, own.Greatest
 		clock.Ahead = p.future.awaited
+		// Mark that the switch from Kafka timestamps to event time is still to come (handover.go).
 		if p.onKafkaTime {
 			clock.Greatest = handingOver
 		}

@@ -6,8 +6,10 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Only the later records show that a producer's clock was fast. A costly query reads few records at
-// once, so the clock looks beyond a short batch.
+// In a backlog, a timestamp from a producer with a fast clock may already lie in the past. It is
+// recognized only because the timestamps of the following records fall back. A subtask whose
+// records are slow to process reads short batches, which may end before those records. So the clock
+// also looks at the records that are fetched but not yet delivered. That is called a survey.
 
 // surveyRecords is the number of records that the clock judges together, if that many are fetched.
 const surveyRecords = 2048
@@ -20,7 +22,7 @@ type Lookahead interface {
 }
 
 // survey is what the clock has learned from the records that were fetched with a batch and follow
-// it. A costly query can get one fetch as many short batches, which share one survey.
+// it. If one fetch is delivered as many short batches, they share one survey.
 type survey struct {
 	// undelivered counts the surveyed records that come after the current batch.
 	undelivered int
@@ -29,8 +31,10 @@ type survey struct {
 	trusted int64
 }
 
-// survey finds the spikes (spikes.go) of a batch and of the records that follow it, unless an
-// earlier call has. For a source without event time, it also bounds the estimate (estimate.go).
+// survey finds the spikes in a batch and in the records that follow it, unless an earlier call has
+// covered them. A spike is a short run of Kafka timestamps far later than those around it
+// (spikes.go). For a source without event time, survey also sets an upper limit for the estimate
+// (estimate.go).
 func (c *Clock) survey(p *partition, records []record.Record) {
 	f := &p.future
 	if len(records) <= f.survey.undelivered {
@@ -47,7 +51,8 @@ func (c *Clock) survey(p *partition, records []record.Record) {
 	}
 }
 
-// trustedAfter returns the estimate that the next records of a backlog allow.
+// trustedAfter returns the estimate that the partition would have after these records, if more were
+// to follow: the last timestamp, or the one before a jump that may come from a fast clock.
 func (p *partition) trustedAfter(records []record.Record) int64 {
 	times := p.newCourse()
 	for i := range records {
@@ -66,7 +71,8 @@ func (c *Clock) withFollowing(records []record.Record) []record.Record {
 
 	c.surveyed = c.surveyed[:0]
 	for r := range c.opts.Lookahead.Following() {
-		for i := len(c.surveyed); i < len(records); i++ { // only before the first record that follows
+		// The first round copies the batch itself. That saves the copy if no record follows.
+		for i := len(c.surveyed); i < len(records); i++ {
 			c.addSurveyed(&records[i])
 		}
 		c.addSurveyed(r)

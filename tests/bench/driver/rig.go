@@ -25,7 +25,8 @@ type System interface {
 
 // Program is the text of a job.
 type Program struct {
-	// Statements are a SQL script without its semicolons. The last one has all INSERTs.
+	// Statements are the statements of a SQL script, without their semicolons. All INSERTs must be
+	// in the last statement.
 	Statements []string
 	// Pipeline is a pipeline file, which Weir runs if there are no statements.
 	Pipeline string
@@ -72,8 +73,9 @@ func NewRig(t *testing.T, s Setup) *Rig {
 // Broker returns the address of Kafka.
 func (r *Rig) Broker() string { return r.kafka.Brokers()[0] }
 
-// Systems builds the named systems. weirKinds are the names that stand for Weir. Afterwards the
-// broker and the test have only one core, so write the input first.
+// Systems builds the named systems. weirKinds are the names that stand for Weir. It then pins the
+// broker and the test process to one core. Write the input before this call, while they still have
+// all cores.
 func (r *Rig) Systems(t *testing.T, names []string, weirKinds ...string) map[string]System {
 	systems := map[string]System{}
 	for _, name := range names {
@@ -112,7 +114,8 @@ func (r *Rig) Measure(t *testing.T, s System, w Workload) (got Result) {
 		t.Fatalf("%d records are not committed after %v", left, Patience)
 	}
 
-	// Results of the last watermark may take another checkpoint or two.
+	// The results that the last watermark releases may be committed a checkpoint or two after the
+	// input offsets, so a failed check is repeated.
 	for tries := 0; ; tries++ {
 		j.awaitRest()
 		for _, o := range w.Outputs {

@@ -12,7 +12,8 @@ import (
 type Pair struct {
 	Query       string
 	Weir, Other Result
-	// RocksDB marks a row in a table that mixes Flink's state backends.
+	// RocksDB adds "(RocksDB)" to the name of the query. It is for a table in which only some rows
+	// compare Weir with Flink's RocksDB backend.
 	RocksDB bool
 }
 

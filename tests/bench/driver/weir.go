@@ -55,7 +55,8 @@ const WeirKafka = "weir-kafka"
 // WeirMiniBatch is the kind of Weir whose scripts have the setting that FlinkMiniBatch has.
 const WeirMiniBatch = "weir-minibatch"
 
-// store returns the URL of the checkpoint store of a job, and its meter.
+// store returns the URL of the checkpoint store of a job, and a function that counts the bytes
+// written to it.
 func (w *Weir) store(t *testing.T, name string) (string, meter) {
 	if KindOf(w.binary.name) == WeirKafka {
 		topic := name + "-weir-checkpoints"

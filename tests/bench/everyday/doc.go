@@ -1,6 +1,12 @@
 // Package everyday measures ordinary SQL scripts on Weir and on Flink, with the same text and default
 // settings. `make bench B=everyday` runs it, and tests/bench/README.md has the method.
-// It takes the variables of tests/bench/driver, and these:
+//
+// The short scripts are in the directory scripts, and the long ones in long. Some of each are set
+// aside, like a held-out test set, to show whether an optimization helps SQL for which it was not
+// written. Time those only for a final figure, and do not study their plans. The variable
+// BENCH_PERF, which profiles a run, refuses them.
+//
+// The benchmark takes the environment variables of tests/bench/driver, and these:
 //
 //	SCRIPTS       names of scripts, separated by commas. open (the default) stands for the short
 //	              ones that are not set aside, and aside for the others. long and long-aside do
@@ -12,9 +18,6 @@
 // A file in scripts declares the table results and inserts into it. A file in long has stacked
 // views and several tables of results. The files in tables declare the inputs.
 // $SOURCE, $APPEND and $UPSERT stand for the options that connect a table to the broker.
-//
-// Some scripts are set aside, to show whether an optimization helps SQL for which it was not
-// written. Time them only for a final figure, and do not study their plans. BENCH_PERF refuses them.
 //
 // # Steady traffic
 //

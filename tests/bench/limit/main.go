@@ -1,6 +1,7 @@
 // Command limit measures what sarama's wire layer costs by itself: it fetches a topic and writes
 // its records to another, with no transaction, state or routing in between, or counts them by key
-// in a bare hash table. The benchmarks hold weir against it. It also fills topics.
+// in a bare hash table. The benchmarks compare weir with this lower bound. The command also
+// fills topics.
 //
 //	limit load  -brokers ADDR -topic IN -records N -keys K    write records of 8-byte keys and 100-byte values
 //	limit copy  -brokers ADDR -topic IN -to OUT -records N     the bare loop; prints µs of CPU per record
@@ -70,7 +71,7 @@ func report(us float64, err error) error {
 }
 
 const (
-	// batchRecords is the number of pending records from which a partition gets a batch.
+	// batchRecords is how many records must be pending for a partition before they are sent.
 	batchRecords = 2048
 	// window is the most produce requests in flight.
 	window = 5
@@ -162,9 +163,9 @@ func (l *loop) failure() error {
 	return nil
 }
 
-// flush sends one request, with a batch for each partition that has least or more pending records.
-// It blocks while the window is full. more is true if it has sent a request, so that a further call
-// may find more to send.
+// flush sends one request, with a batch for each partition whose number of pending records has
+// reached the parameter least. It blocks while the window is full. more is true if it has sent a
+// request, so that a further call may find more to send.
 func (l *loop) flush(topic string, least int) (more bool, err error) {
 	req := &sarama.ProduceRequest{Version: 8, RequiredAcks: sarama.WaitForAll, Timeout: 10_000}
 	for p, rs := range l.pending {

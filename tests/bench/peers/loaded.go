@@ -12,6 +12,9 @@ import (
 	"github.com/weirstream/weir/tests/bench/proc"
 )
 
+// Some workloads measure a system under load. It then gets its input at a fixed rate, which this file
+// derives from the peak rate that an earlier workload has measured.
+
 const (
 	// loadShare is the input rate of a loaded system, as a share of its peak rate.
 	loadShare = 0.8
@@ -34,7 +37,8 @@ type loading struct {
 	rate, lead int64
 }
 
-// at returns the workload with an input of rate records per second.
+// at returns the workload with an input of rate records per second. The initial burst has at most
+// warm records, which are enough for a JVM to compile its hot code.
 func (w workload) at(rate float64) workload {
 	w.rate = int64(rate)
 	w.lead = min(w.rate*int64(leads/time.Second), warm)
@@ -75,8 +79,8 @@ func (o options) offered(c cell) (float64, error) {
 }
 
 // peak returns the system's records per second in the stored results of the workload c.loaded, at
-// the longest interval. A system that runs at half its rate (system.eased) has the peak of the
-// system without that suffix in its name.
+// the longest interval. system.eased makes a variant of a system that runs at half its rate, and
+// appends easedName to its name. Such a variant uses the peak of the original system.
 func (o options) peak(c cell) (float64, error) {
 	r, err := readReport(o.out, c.loaded)
 	if err != nil {

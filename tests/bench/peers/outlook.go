@@ -14,13 +14,13 @@ type outlook struct {
 }
 
 // guess estimates the duration of a run on an idle machine, including startup and the output check.
-// The figures are rough, and affect only the progress messages. each is the time for one record.
+// The figures are rough, and affect only the progress messages.
 func (c cell) guess() time.Duration {
-	each := 2 * time.Microsecond
+	each := 2 * time.Microsecond // the time for one record
 	switch {
 	case c.loaded != "":
 		return 70 * time.Second
-	case c.managed():
+	case c.managed(): // Flink with several task managers
 		return time.Minute + 2*c.lasts()
 	case c.paced:
 		each = time.Second / pace

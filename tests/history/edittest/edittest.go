@@ -1,5 +1,6 @@
 // Package edittest checks that the working tree accepts each edit of a job that a release accepts.
-// Both answer "weir plan NEW --against OLD", which needs no brokers and reads no stored state.
+// It runs "weir plan NEW --against OLD" with both versions. That command needs no brokers and reads
+// no stored state.
 package edittest
 
 import (
@@ -17,15 +18,16 @@ import (
 // release is the commit of the released binary with which the working tree is compared.
 const release = "d4beb77"
 
-// The exit statuses of weir plan. A release finds a file with a later feature invalid.
+// The exit statuses of weir plan. A release exits with invalid if a file uses a feature that was
+// added later.
 const (
 	accepted = 0
 	invalid  = 2
 	refused  = 3
 )
 
-// controlEvery is the step of the sample: of the edits that the working tree accepts, the release
-// judges every fourth. See Compare for the purpose.
+// controlEvery sets the size of a control sample: every fourth edit that the working tree accepts
+// is also given to the release. See Compare for the purpose.
 const controlEvery = 4
 
 // Edit has the text of a script or pipeline file before and after a change.

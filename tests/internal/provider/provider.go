@@ -25,9 +25,11 @@ const (
 
 // Rules are the present behavior of a Gate. The zero value accepts everything.
 type Rules struct {
-	// Session is the lifetime of a login. A later request closes its connection. 0 means no limit.
+	// Session is the lifetime of a login. A request after that time closes its connection. 0 means
+	// no limit.
 	Session time.Duration
-	// Principal is the identity that each login gets. A connection cannot change its own.
+	// Principal is the identity that each login gets. After a change of it, a connection that
+	// re-authenticates is refused with ChangedPrincipal.
 	Principal int
 	// Refusal, unless it is empty, is the message with which each login is refused.
 	Refusal string

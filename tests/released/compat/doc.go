@@ -1,5 +1,6 @@
-// Package compat runs released binaries together with the working tree. It has the checks that
-// stored data cannot replace, and it records the fixtures of package stored.
+// Package compat runs released binaries together with the working tree. Package stored, beside
+// it, only restores fixtures: jobs whose state and topics a release has written. This package
+// records those fixtures, and has the checks that need the released binary itself.
 //
 // The tests build the releases from the git history, so they need a full clone. They keep the
 // binaries in ~/.cache/weir. Each test runs with the newest release that suits it, and LONG=1 adds
@@ -26,10 +27,10 @@
 //
 //	RELEASE=be179e9 make t P=./tests/released/compat RUN=TestRecordFixtures/journal TAGS=integration
 //
-// Each function record* brings a job into the situation to store, and checks that it is there. The
-// type recording does the rest. It refuses an output topic whose results would be the same after a
-// loss of the state. A fixture has its own copy of the job and the input, so later edits here do
-// not change it.
+// Each function record* runs a job until it is in the state that the fixture should capture, and
+// checks that. The type recording does the rest. It refuses an output topic whose results would be
+// the same after a loss of the state, because that could not show a broken restore. A fixture has
+// its own copy of the job and the input, so later edits here do not change it.
 //
 // # Adding a query
 //

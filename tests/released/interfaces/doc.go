@@ -4,7 +4,8 @@
 //
 //	make t P=./tests/released/interfaces TAGS=integration
 //
-// The tag adds the test of the Python SDK, which needs python3, and the recorder.
+// The tag adds the test of the Python SDK, which needs python3. It also adds the recorder,
+// TestRecord, which writes the files of a release.
 //
 // # What is compared
 //
@@ -36,9 +37,10 @@
 // flag or command counts as removed. Restore the name: a type that has moved leaves an alias, and a
 // renamed function leaves one that calls it.
 //
-// Additions pass, with one exception. TestOnlyPackagesForUsersGainNames finds a new Go name or method
-// in a public package that docs/reference/versions.md does not list for users. Declare it in an
-// internal package, and pass it through a type of that package.
+// Additions pass, with one exception. TestOnlyPackagesForUsersGainNames finds a new Go name or
+// method in a public package that docs/reference/versions.md does not list for users. Every later
+// release would have to keep that name. Declare it in an internal package instead. If it must cross
+// the public package, make it part of a type of the internal one.
 //
 // If the difference breaks no user, as with a higher format version, copy the finding into
 // testdata/accepted.txt and write the reason above it. Never edit the files of a release.

@@ -16,16 +16,16 @@
 //	sql-*, postgres-sql-*      the scripts of ../compat/testdata/sql
 //	retries                    waiting retries, in a checkpoint topic
 //	journal                    changes in journal files
-//	backlog, two-times         records that wait for a TTL
-//	unsettled                  held rows and held errors
+//	backlog, two-times         records that an operator with a TTL has queued
+//	unsettled                  rows and errors that are held back while a service is down
 //	lookup                     records that wait for the table of a lookup
-//	views                      the page of a client, and the snapshot of a view
+//	views                      a client's token for the next page, and the snapshot of a view
 //	rebuild-*, rollback-*      a repair in each phase
 //	*-destinations             the offsets in PostgreSQL and MySQL, and the commit logs of the file sink
 //	postgres-tombstones        provisional tombstones in a topic, and held ones in a checkpoint
 //
-// Without the tag, the fixtures that need a database are left out. The MySQL fixture runs on
-// MariaDB.
+// Without the build tag integration, the fixtures that need a database are left out. The MySQL
+// fixture runs on MariaDB.
 //
 // # Time
 //

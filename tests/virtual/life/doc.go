@@ -1,5 +1,7 @@
-// Package life draws a SQL job and its life, runs both in virtual time, and checks the results
-// against a reference that shares no code with Weir.
+// Package life generates a random SQL job and its life: a sequence of traffic, faults, edits and
+// repairs. It runs both in virtual time, and checks the results against a reference that shares no
+// code with Weir. Simulated applications, called the services, write the input of the job. To trade
+// is to send them requests.
 //
 // A life is a text with one operation in each line:
 //
@@ -22,23 +24,26 @@
 //
 //   - count is a number of requests to the services. On job, kill or rescale, they form a backlog.
 //   - A fault ends with its operation, so kill also starts the instance again.
-//   - With the word managed, the job logs in. refuse, renew and throttle are the faults of its logins.
+//   - With the word managed, the job must log in to Kafka, as with a managed service. The operations
+//     refuse, renew and throttle are the faults of such a Kafka.
 //   - back=1 selects the newest savepoint. An edit or a repair leaves one.
-//   - A command may refuse, or lack a savepoint, unless its line has the word succeeds.
-//   - If a refusal names another command that needs no consent, the life runs that, and it must
-//     succeed. The word advised demands such a refusal.
+//   - A weir command such as rollback may refuse to act, or find no savepoint. That fails the test
+//     only if its line has the word succeeds.
+//   - If a refusal recommends another command that needs no consent from the user, the life runs
+//     that, and it must succeed. With the word advised, the test fails without such a refusal.
 //   - Each life ends with a few further requests, which show whether the state fits the rows.
 //
 // Instances and commands run through cli.Run. The broker is kfake.
 //
 // # The reference
 //
-// For each key of each output, the reference has the steps that its row takes. Where timing allows
-// several rows, a step lists them all. Each committed record must match a step, and no record may
-// go back to an earlier one. Within three minutes, each key must reach its last step. The job has
-// then settled, and the next steps start from the rows that it has chosen.
+// For each key of each output, the reference has the successive versions of its row, called steps.
+// Where timing allows several rows, a step lists them all. Each committed record must match a step,
+// and no record may go back to an earlier one. Within three minutes, each key must reach its last
+// step. The job has then settled. Where a step allowed several rows, the later steps continue from
+// the one that the job has written.
 //
-// # The verdict
+// # The health that the job reports
 //
 // No instance may call the job healthy while a readable record has waited a minute for the job's
 // commit. At the end of a life, each instance must call it healthy. If a warning lasts until
@@ -48,6 +53,7 @@
 //
 //   - A query is an entry of queries, with its SQL and a function that gives its steps.
 //   - An operation is a case of life.perform, with an entry in usage and in the menu of a theme.
+//     A theme (draw_test.go) is a kind of random life, and its menu lists the possible operations.
 //   - The rows that a repair may leave are in repair.allowed.
 //
 // docs/internals/faults.md lists what is not checked.

@@ -12,8 +12,9 @@ const (
 	wantLocal     = "a timestamp without a zone, such as 2026-01-31T13:45:00"
 )
 
-// ParseTimestamp returns the count of AppendTimestamp. value is that count, an infinity, or an RFC
-// 3339 string with any offset. It fails if a digit beyond scale is not 0.
+// ParseTimestamp is the inverse of AppendTimestamp: it returns the time since 1970 in the unit of
+// scale. value is that number, an RFC 3339 string with any offset, or the string Infinity or
+// NegativeInfinity if the scale has numbers for those. It fails if a digit beyond scale is not 0.
 func ParseTimestamp(value []byte, scale int) (int64, error) {
 	if IsNumber(value) {
 		return ParseInt(value, 64)
@@ -28,8 +29,8 @@ func ParseTimestamp(value []byte, scale int) (int64, error) {
 	return countOf(value, seconds, int64(nanos), scale)
 }
 
-// ParseInstant returns the arguments of AppendInstant. value is an RFC 3339 string with any offset,
-// or a number of nanoseconds.
+// ParseInstant is the inverse of AppendInstant: it returns the time since 1970. value is an RFC
+// 3339 string with any offset, or a number of nanoseconds.
 func ParseInstant(value []byte) (seconds int64, nanos int32, err error) {
 	if IsNumber(value) {
 		count, err := ParseInt(value, 64)
@@ -61,8 +62,8 @@ func ParseLocalTimestamp(value []byte, scale int) (int64, error) {
 	return countOf(value, seconds, nanos, scale)
 }
 
-// ParseDate returns the days of AppendDate. value is that number, a date, an infinity, or a
-// timestamp at midnight in UTC.
+// ParseDate is the inverse of AppendDate: it returns the days since 1970. value is that number, a
+// date, a timestamp at midnight in UTC, or the string Infinity or NegativeInfinity.
 func ParseDate(value []byte) (int32, error) {
 	if IsNumber(value) {
 		days, err := ParseInt(value, 32)
@@ -83,8 +84,8 @@ func ParseDate(value []byte) (int32, error) {
 	return int32(days), nil
 }
 
-// ParseTime returns the count of AppendTime. value is that count or a string. It fails if a digit
-// beyond scale is not 0.
+// ParseTime is the inverse of AppendTime: it returns the time since midnight in the unit of scale.
+// value is that number or a string. It fails if a digit beyond scale is not 0.
 func ParseTime(value []byte, scale int) (int64, error) {
 	const maxHourDigits = 13
 	if IsNumber(value) {
@@ -120,7 +121,7 @@ func countOf(value []byte, seconds, nanos int64, scale int) (int64, error) {
 	return count, nil
 }
 
-// timeScanner consumes the parts of a time. After a fault its results mean nothing, and done
+// timeScanner consumes the parts of a time. After a syntax error its results mean nothing, and done
 // reports false.
 type timeScanner struct {
 	text []byte

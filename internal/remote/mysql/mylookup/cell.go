@@ -71,8 +71,9 @@ func (c column) number(text []byte) []byte {
 }
 
 // date converts a date or time of the server to the text that Weir gets: an instant in UTC, or a
-// clock time in clockZone. A DATE and an invalid time stay as they are. A zero date is treated as
-// the URL says, and the result is nil if it counts as NULL.
+// clock time if the column has a zone for that in c.clockZone (see newColumn). A DATE and an invalid
+// time stay as they are. A zero date is treated as the URL's zeroDateTimeBehavior says, and the
+// result is nil if it counts as NULL.
 func (c column) date(text []byte) []byte {
 	if c.typeName == "YEAR" {
 		text = firstDayOf(text)
@@ -80,7 +81,8 @@ func (c column) date(text []byte) []byte {
 	switch rest, isZero := bytes.CutPrefix(text, []byte(zeroDate)); {
 	case isZero && c.zeroDates == mysql.NullZeroDates:
 		return nil
-	case isZero && c.zeroDates == mysql.RoundZeroDates: // a zone could move it into the year 0
+	case isZero && c.zeroDates == mysql.RoundZeroDates:
+		// This date is not converted between zones, which could move it into the year 0.
 		return append([]byte("0001-01-01"), rest...)
 	}
 

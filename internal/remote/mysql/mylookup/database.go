@@ -35,7 +35,8 @@ func (Database) Label() string { return "MySQL" }
 // CheckColumn implements dblookup.Database.
 func (Database) CheckColumn(name string) error { return mysql.CheckIdentifier(name) }
 
-// Supports implements dblookup.Database. The server compares only the key.
+// Supports implements dblookup.Database. It is false for every SQL operator, because this package
+// lets the server compare only the key, and sends it no other condition.
 func (Database) Supports(string) bool { return false }
 
 // Describe implements dblookup.Database.
@@ -71,7 +72,9 @@ func (d Database) Connect(ctx context.Context, o *dblookup.Options) (dblookup.Co
 
 // Scan implements dblookup.Database.
 func (d Database) Scan(ctx context.Context, o *dblookup.Options, visit func(object []byte) error) error {
-	c, err := d.open(ctx, o, "net_write_timeout = 3600") // visit may wait for Kafka
+	// No rows are read while visit waits for Kafka. With the default timeout, the server would soon
+	// close the connection.
+	c, err := d.open(ctx, o, "net_write_timeout = 3600")
 	if err != nil {
 		return err
 	}
@@ -97,7 +100,9 @@ func (d Database) Scan(ctx context.Context, o *dblookup.Options, visit func(obje
 func (d Database) open(ctx context.Context, o *dblookup.Options, settings ...string) (*conn, error) {
 	session, err := mydial.Connect(ctx, d.URL, o.Timeout, settings...)
 	if err != nil {
-		return nil, redact.Text(err) // Describe must not take it for the error of a query
+		// Only the text is kept. Describe would otherwise find the server's error number, and give the
+		// advice for a failed query.
+		return nil, redact.Text(err)
 	}
 
 	c := &conn{

@@ -21,12 +21,13 @@ const (
 var (
 	// conversionErrors mean that a column's character set lacks a character of a parameter.
 	conversionErrors = []uint16{1267, 3988}
-	// rowErrors are those that a view can give for one row: a subquery with several rows, a value out
-	// of range, an invalid value, a division by zero, a SIGNAL, and invalid JSON.
+	// rowErrors are those that a single row can cause if the table is a view in the database, whose
+	// expressions the server evaluates for each row: a subquery with several rows, a value out of
+	// range, an invalid value, a division by zero, a SIGNAL, and invalid JSON.
 	rowErrors = []uint16{1172, 1242, 1264, 1406, 1690, 1292, 1366, 1365, 1644, 3140, 3141}
 )
 
-// sampleKeys limits the search for a key that works.
+// sampleKeys is the most keys that failsAlone tries in order to find one whose lookup succeeds.
 const sampleKeys = 16
 
 // mayBeOfRow reports whether the data of a single row can cause err.
@@ -49,7 +50,8 @@ func (c *conn) blame(ctx context.Context, failed []request, keys int, cause erro
 func (c *conn) failsAlone(ctx context.Context, failed []request) bool {
 	var others []request
 	sample := fmt.Sprintf("SELECT %s FROM %s LIMIT %d", selectList(c.key), c.table, sampleKeys)
-	_ = c.each(ctx, sample, nil, func(key []any) error { // the keys before an error are enough
+	// An error is ignored, because the keys that were read before it are enough as a sample.
+	_ = c.each(ctx, sample, nil, func(key []any) error {
 		others = append(others, request{slices.Clone(key), new(dblookup.Result)})
 		return nil
 	})

@@ -28,10 +28,13 @@ const (
 
 // equality returns the condition that c equals a parameter.
 func (c column) equality() string {
-	if c.family == decimals { // a text could be compared as a double
+	// A decimal is sent as a text. Without the cast, the server could compare it as a double, which
+	// loses digits.
+	if c.family == decimals {
 		return fmt.Sprintf("%s = CAST(? AS DECIMAL(%d, %d))", c.name, maxDigits, c.scale)
 	}
-	if c.declared == schema.Bool { // any other number is read as true
+	// Weir reads every number but 0 as true, so the key true must match 2 as well as 1.
+	if c.declared == schema.Bool {
 		return "(" + c.name + " <> 0) = ?"
 	}
 	return c.name + " = ?"
@@ -70,8 +73,8 @@ var (
 	timeParts = regexp.MustCompile(`^-?(?:[0-7]?\d?\d|8[0-2]\d|83[0-8]):[0-5]\d(?::[0-5]\d(?:\.(\d*?)0*)?)?$`)
 )
 
-// integerParameter is parameter for an integer column. A number beyond int64 may still fit a BIGINT
-// UNSIGNED. A BIT column holds no negative number.
+// integerParameter converts a part of a key for an integer column. A number beyond int64 may still
+// fit a BIGINT UNSIGNED. A BIT column holds no negative number.
 func (c column) integerParameter(text string) (_ any, ok bool) {
 	if c.declared == schema.Bool {
 		return text == "true", true
@@ -82,15 +85,15 @@ func (c column) integerParameter(text string) (_ any, ok bool) {
 	case err != nil:
 		large, err := strconv.ParseUint(text, 10, 64)
 		return large, err == nil
-	case c.typeName == "YEAR": // the server takes 26 for 2026
+	case c.typeName == "YEAR": // the server would read the key 26 as 2026
 		return n, n == 0 || n >= firstYear
 	}
 	return n, n >= 0 || c.typeName != "BIT"
 }
 
-// floatParameter is parameter for FLOAT and DOUBLE. It rounds to the precision of the column,
-// because 0.1 as a double does not equal the 0.1 that a FLOAT stores. MySQL stores neither NaN nor
-// an infinity.
+// floatParameter converts a part of a key for a FLOAT or DOUBLE column. It rounds to the precision
+// of the column, because 0.1 as a double does not equal the 0.1 that a FLOAT stores. MySQL stores
+// neither NaN nor an infinity.
 func (c column) floatParameter(text string) (_ any, ok bool) {
 	bits := 64
 	if c.typeName == "FLOAT" {
@@ -100,16 +103,19 @@ func (c column) floatParameter(text string) (_ any, ok bool) {
 	return f, err == nil && !math.IsNaN(f) && !math.IsInf(f, 0)
 }
 
-// dateParameter is parameter for a date or a time. It converts the value to serverZone.
+// dateParameter converts a part of a key for a date or a timestamp column. The result is in
+// c.serverZone, the zone in which the server receives times.
 //
-// Only a string with an explicit offset is taken as the instant that it names. Any other value is
-// read as a time in clockZone, or in UTC if the column has instants.
+// The pipeline sees the column as clock times in c.clockZone, or as instants if that is nil. An
+// offset in the key counts only if the column is declared as a string, because the text of a
+// declared timestamp ends with Z even if it is a clock time. Any other key is read as a time in
+// c.clockZone, or in UTC for instants.
 func (c column) dateParameter(text string) (_ any, ok bool) {
 	t, hasOffset, ok := timetext.Parse(text)
-	if c.declared != schema.String || !hasOffset { // a declared timestamp has a Z even if it is local
+	if c.declared != schema.String || !hasOffset {
 		given := t
 		t = withZone(given, cmp.Or(c.clockZone, time.UTC))
-		ok = ok && withZone(t, time.UTC).Equal(given) // the zone may skip that time
+		ok = ok && withZone(t, time.UTC).Equal(given) // daylight saving may skip that time
 	}
 	t = t.In(c.serverZone)
 

@@ -22,7 +22,8 @@ import (
 const (
 	// version is that of the stored form of a period.
 	version = 1
-	// maxPeriods limits the periods of one topic. The oldest one also stands for all earlier records.
+	// maxPeriods limits the periods of one topic. Records before the oldest remaining period are
+	// treated as having its layout.
 	maxPeriods = 32
 )
 
@@ -56,8 +57,9 @@ func (h History) Periods(ctx context.Context, topic string) (periods []files.Per
 	return periods, nil
 }
 
-// Begin starts next at the end of its topic, unless the last period has the same layout. It sets
-// Version, Number and Starts. extents returns the log of each partition.
+// Begin stores next as a new period that starts at the current end of its topic, unless the last
+// period has the same layout and topic ID. It sets Version, Number and Starts. extents returns the
+// first and the end offset of each partition.
 func (h History) Begin(ctx context.Context, next files.Period, extents func() ([]kafka.Extent, error)) error {
 	periods, err := h.Periods(ctx, next.Topic)
 	if err != nil {

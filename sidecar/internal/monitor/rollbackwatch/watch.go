@@ -36,8 +36,9 @@ func (w *Watcher) Warnings() (list []string) {
 // SetRepair sets the progress of a repair, or "".
 func (w *Watcher) SetRepair(text string) { w.repair.Store(&text) }
 
-// Start reads the request until stop is called. lastCommit returns the last committed checkpoint.
-// A read that fails leaves the warning as it is.
+// Start starts a goroutine that polls the rollback request and updates the warning, until stop is
+// called. lastCommit returns the last committed checkpoint. A read that fails leaves the warning as
+// it is.
 func (w *Watcher) Start(
 	ctx context.Context, catalog *checkpoint.Catalog, lastCommit func() (checkpoint.Ref, error),
 ) (stop func()) {

@@ -83,8 +83,10 @@ func (c *Node) notRemoved(instance string, err error) error {
 	switch {
 	case errors.Is(err, raftcoord.ErrBusy):
 		return admin.NewChangeError(admin.NotReady, "%v", err)
+	// A leader that is asked to remove itself only transfers the leadership. Wait for the new leader,
+	// so that the error can tell the user where to repeat the command.
 	case instance == c.port.Instance() && errors.Is(err, raftcoord.ErrNotLeader):
-		c.awaitSuccessor() // so that the next one can be named
+		c.awaitSuccessor()
 		return c.notCoordinator(instance)
 	case errors.Is(err, raftcoord.ErrNotLeader):
 		return c.notCoordinator(instance)

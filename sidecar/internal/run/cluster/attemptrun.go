@@ -12,7 +12,7 @@ import (
 )
 
 // attemptRun is a follower's run of one attempt, from the Deploy message until its deployment is
-// closed. A nil attemptRun counts as ended.
+// closed. The deployment is this instance's subtasks in that attempt. A nil attemptRun counts as ended.
 type attemptRun struct {
 	attempt record.Attempt
 	ctx     context.Context
@@ -34,9 +34,11 @@ func newAttemptRun(ctx context.Context, n record.Attempt) *attemptRun {
 	return t
 }
 
-// run restores the deployment and processes until the run is cancelled or fails. It calls ended
-// before it closes the deployment, because closing takes time and the others treat a silent
-// instance as lost.
+// run restores the deployment and processes until the run is cancelled or fails. It passes the
+// result to ended, which reports a failure to the coordinator. That comes before the deployment is
+// closed, because closing takes time, and the other instances treat a silent instance as lost.
+//
+// The watchdog ends the process if the run hangs after it was cancelled.
 func (t *attemptRun) run(c *Node, d control.Deploy, conn *control.Conn, ended func(error)) {
 	returned := c.opts.Watchdog.Watch(t.ctx)
 	defer returned()

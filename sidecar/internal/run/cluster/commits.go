@@ -25,7 +25,8 @@ func (c *Node) announceCommits(done <-chan struct{}) {
 	}
 }
 
-// noteAnnouncement takes a message of announceCommits, and ignores any other.
+// noteAnnouncement updates the last commit in this instance's status if m comes from
+// announceCommits. Only those messages have a Manifest. It ignores any other message.
 func (c *Node) noteAnnouncement(m control.Message) {
 	if m.Committed != nil && m.Committed.Manifest != "" {
 		c.opts.Status.NoteCommit(checkpoint.Ref{Checkpoint: m.Committed.Checkpoint, Location: m.Committed.Manifest})

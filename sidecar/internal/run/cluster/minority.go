@@ -22,7 +22,8 @@ import (
 // awaitMajority returns nil once this instance's revision may run, and a *raftcoord.HandOverError
 // if another one should. It returns errStopping if a shutdown is requested while it waits.
 func (c *Node) awaitMajority(ctx context.Context) error {
-	// told is the number of lacking instances in the last report, or 0 before the first.
+	// told is how many more instances the revision needed when reportMinority was last called. It is
+	// 0 until the wait has begun, so a shutdown does not stop a revision that may run at once.
 	deadline, told := time.Now().Add(c.settings.TakeoverAfter), 0
 	for {
 		if c.opts.Shutdown.Requested() && told > 0 {
@@ -67,7 +68,8 @@ func (c *Node) reportMinority(view revision.Cluster, deadline time.Time) {
 	c.opts.Status.SetState(jobstatus.Recovering, reason)
 }
 
-// idle waits for d, and lets instances leave meanwhile. It fails as gather does.
+// idle waits for d, and lets instances leave meanwhile. It returns errStopping if a shutdown is
+// requested and this instance is settled.
 func (c *Node) idle(ctx context.Context, d time.Duration) error {
 	_, err := c.gather(ctx, d, func([]*remote) bool { return false })
 	return err

@@ -45,8 +45,8 @@ type Output struct {
 	// Use tells how the sinks write the topic. State stores the entries.
 	Use   topology.TopicUse
 	State task.State
-	// Preview is nil unless a command replays beside the job. It gets each correction, and whether
-	// the topic has a row for its key.
+	// Preview is nil unless a weir command runs the replay in its own process, apart from the job. It
+	// gets each correction, and whether the topic has a row for its key.
 	Preview func(topic string, r *record.Record, hasRow bool)
 	// PartitionOf returns the partition to which the sink writes a key. known is false if the key
 	// does not determine it.
@@ -61,8 +61,8 @@ type Corrector struct {
 	// topics is keyed by Output.Index.
 	topics     map[int]*topic
 	partitions []*partition
-	// unread has the offsets that Read has yet to fetch, for each of partitions. Read sends the
-	// records to chunks.
+	// unread has the offsets that Read has yet to fetch, for each of partitions. The method Read
+	// sends the records to the subtask through chunks; see reader.go.
 	unread []spans
 	chunks chan *chunk
 	// out holds the corrections of the current call of Step.
@@ -74,8 +74,8 @@ type Corrector struct {
 	}
 }
 
-// topic is an output under correction. The table entries has an entry for each key, and lists has
-// the undecided keys and the progress of each partition.
+// topic is an output under correction. It has two state tables: "entries" has an entry for each key,
+// and "lists" has the undecided keys and the progress of each partition.
 type topic struct {
 	Output
 	horizon        horizon
@@ -153,11 +153,12 @@ func (c *Corrector) States() map[string]task.State {
 }
 
 // Admit implements task.Corrector. It takes the results for an output, and returns those that the
-// sink writes now. A record without a key is no row, and counts as appended.
+// sink writes now. A record without a key cannot be corrected later, so it is returned even during
+// the replay, unless the output is silent.
 //
 // During the replay, the rows for a topic under correction are stored instead of written. Any other
-// output gets only the results from its horizon on, and a silent output gets nothing. After the
-// replay all results are written, and their keys need no correction any more.
+// output gets only the results from its time in Options.Horizons on, and one in Options.Silent gets
+// nothing. After the replay all results are written, and their keys need no correction any more.
 func (c *Corrector) Admit(output int, records []record.Record) (appended []record.Record, err error) {
 	t := c.topics[output]
 	switch {
@@ -187,14 +188,14 @@ func withoutKeys(records []record.Record) (keyless []record.Record) {
 }
 
 // Step implements task.Corrector. It writes some corrections of a partition that is fully read, or
-// else compares one chunk. It reports whether it found work.
+// else compares one chunk of the records that Read has fetched. It reports whether it found work.
 func (c *Corrector) Step(write func(int, []record.Record) error) (bool, error) {
 	if c.opts.Replays {
 		return false, nil
 	}
 
 	for _, p := range c.partitions {
-		if p.Unread == 0 && p.Pending > 0 {
+		if p.Unread == 0 && p.Pending > 0 { // all offsets are compared, and some keys are undecided
 			c.out.Reset()
 			if err := p.sweep(&c.out); err != nil {
 				return false, inTopic(p.topic.Topic, err)
@@ -212,7 +213,8 @@ func (c *Corrector) Step(write func(int, []record.Record) error) (bool, error) {
 }
 
 // Refused implements task.Corrector. The topic has not taken the correction r, so r no longer
-// counts as a changed or deleted row. The second pass (rewrite.go) leaves those counts alone.
+// counts as a changed or deleted row. A row of the second pass (rewrite.go) was never counted, so
+// nothing is subtracted for it.
 func (c *Corrector) Refused(output int, r *record.Record) {
 	p := c.topics[output].partitions[r.Group]
 	p.Refused++
@@ -278,7 +280,8 @@ func (t *topic) each(records []record.Record, visit func(*partition, *record.Rec
 }
 
 // rowOf returns r in the form in which an entry stores a row. The result is valid until the next
-// call. A provisional tombstone becomes a plain one, because no record follows a correction.
+// call. A provisional tombstone becomes a plain one, because a correction is only one record: the
+// second tombstone that would confirm a provisional one is never written.
 func (t *topic) rowOf(r *record.Record) []byte {
 	plain := deletion.Plain(*r, t.Topic)
 	t.row = appendRow(t.row[:0], &plain)

@@ -24,7 +24,8 @@ const (
 	foreign
 	// live means that the job has written the key since the replay.
 	live
-	// confirmed means that the second reading has found the same last record before the savepoint.
+	// confirmed means that the key's last record before the savepoint was found again when the records
+	// before a gap were read a second time (step 3).
 	confirmed
 	// early means that the last record has a timestamp before the horizon, the time from which a
 	// rebuild may change rows; see checkpoint.Horizon.
@@ -56,7 +57,7 @@ func (e *entry) append(dst []byte) []byte {
 	return append(dst, e.want...)
 }
 
-// decodeEntry returns an entry that refers to stored.
+// decodeEntry parses a stored entry. The result shares memory with the argument.
 func decodeEntry(stored []byte) (e entry, err error) {
 	if len(stored) <= 1+len(e.have) {
 		return e, errCorrupt
@@ -82,7 +83,7 @@ func appendRow(dst []byte, r *record.Record) []byte {
 	return dst
 }
 
-// decodeRow returns a record that refers to row.
+// decodeRow parses the result of appendRow. The record shares memory with the argument.
 func decodeRow(row []byte) (r record.Record, err error) {
 	if len(row) == 0 {
 		return r, nil
@@ -101,10 +102,11 @@ func decodeRow(row []byte) (r record.Record, err error) {
 // and not if they are merely copied from the input. A header with the value's schema ID always
 // counts.
 //
-// A provisional tombstone gets a fingerprint that equals neither a row nor a plain tombstone, so
-// its key is written again whichever of the two is wanted.
+// A database sink skips provisional tombstones, so after one the database may still have any
+// earlier row of the key. Such a tombstone therefore gets a fingerprint that equals neither a row
+// nor a plain tombstone, and its key is written again whichever of the two is wanted.
 func (t *topic) fingerprintOf(r *record.Record) fingerprint {
-	if deletion.IsProvisional(r, t.Topic) { // a database may still have any row
+	if deletion.IsProvisional(r, t.Topic) {
 		return fingerprint{1}
 	}
 	if r.Value == nil {

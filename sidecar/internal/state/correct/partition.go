@@ -10,12 +10,12 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// pageBytes is the size from which a page of the list takes no further key.
+// pageBytes is the size from which a page of undecided keys takes no further key; see partition.
 const pageBytes = 4 << 10
 
 const progressKey = "progress"
 
-// pageKey returns the key under which the table lists has a page of the stack.
+// pageKey returns the key under which the state table "lists" has a page of undecided keys.
 func pageKey(index int64) []byte { return binary.AppendVarint([]byte{'#'}, index) }
 
 // partition is the correction of one partition. A state table cannot be scanned in order, so the
@@ -37,7 +37,8 @@ type progress struct {
 	Pages int64 `json:"pages"`
 	// Trimmed is true if retention has deleted records.
 	Trimmed bool `json:"trimmed"`
-	// Uncleaned is an offset that the log cleaner had not reached at the last fetch, or 0.
+	// Uncleaned is an offset that the log cleaner had not reached at the last fetch, or 0. No
+	// record from there on was removed by compaction.
 	Uncleaned int64 `json:"uncleaned,omitempty"`
 	// Rewriting is true in the second pass; see rewrite.go.
 	Rewriting bool `json:"rewriting,omitempty"`
@@ -63,7 +64,8 @@ func openPartition(t *topic, number int32) (*partition, error) {
 	return p, nil
 }
 
-// planReading makes all offsets of the correction unread.
+// planReading marks both ranges of offsets as unread: the one since the savepoint, from
+// Correction.From to Correction.To, and the one before it.
 func (p *partition) planReading() {
 	to := p.topic.To[p.group]
 	from := min(p.topic.From[p.group], to)

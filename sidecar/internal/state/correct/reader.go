@@ -24,8 +24,10 @@ type chunk struct {
 	records   []record.Record
 	// foreign is true if the records are from other producers.
 	foreign bool
-	// next is the offset at which the span continues. The first chunk of a fetch has all its gaps.
+	// next is the offset at which the span continues.
 	next int64
+	// gaps tells where Kafka had removed records. Only the first chunk of a fetch has it, for the
+	// whole fetch.
 	gaps scan.Gaps
 	// denied is true if the partition cannot be read.
 	denied bool
@@ -49,11 +51,15 @@ type Fetched struct {
 // Fetch reads the first committed records of a span. Several goroutines may call it.
 type Fetch func(ctx context.Context, t *scan.Topic, partition int32, s scan.Span) (Fetched, error)
 
-// readPatience is how long a failing read is repeated. It exceeds Kafka's default limit for a transaction.
+// readPatience is how long a failing read is repeated. An open transaction can block the read, so it
+// exceeds Kafka's default transaction.max.timeout.ms of 15 minutes.
 const readPatience = 20 * time.Minute
 
-// FetchWith returns a Fetch that makes one request at a time. It fails only when its context ends, because
-// the job must go on without its corrections.
+// FetchWith returns a Fetch that makes one request at a time. That Fetch fails only when its context
+// ends. If the topic cannot be read, it sets Fetched.Denied instead, because an error would stop the
+// job's live results too.
+//
+// lags has the compaction lag of each topic, which tells how far the log cleaner can have come.
 func FetchWith(client *scan.Client, lags Lags, log *slog.Logger) Fetch {
 	turn := make(chan struct{}, 1) // unlike a mutex, it lets a context end the wait
 	return func(ctx context.Context, t *scan.Topic, partition int32, s scan.Span) (Fetched, error) {
@@ -69,6 +75,8 @@ func FetchWith(client *scan.Client, lags Lags, log *slog.Logger) Fetch {
 		for {
 			records, err := cursor.Next(ctx)
 			if err == nil || ctx.Err() != nil {
+				// Some brokers leave offsets unused. RuleOut forgets the gaps that the log cleaner
+				// cannot have reached, so that they are not taken for removed records.
 				if cursor.MayHaveUnused(partition) {
 					lags.of(ctx, t.Name).RuleOut(ctx, cursor)
 				}
@@ -155,7 +163,8 @@ func (c *Corrector) send(ctx context.Context, full *chunk, next int64) error {
 // registryPatience is how long Read waits for a schema. It then compares only bytes.
 const registryPatience = time.Minute
 
-// recode gives the values that differ only in their schema the bytes that the sink writes.
+// recode converts the values that were written with another schema to the bytes that the sink would
+// write now. Otherwise a row with the same content would count as different, and be written again.
 func (c *Corrector) recode(ctx context.Context, t *topic, records []record.Record) {
 	if t.recoder == nil {
 		return

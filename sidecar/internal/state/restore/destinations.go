@@ -16,9 +16,10 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
 )
 
-// A destination, such as a database or a directory of files, is fed from an output topic.
-// Checkpoints do not name it. So each attempt notes its destinations in the checkpoint store, and
-// can then warn if an edit has dropped one, or if a new job would deliver old records.
+// A destination, such as a database or a directory of files, is fed from an output topic. A
+// checkpoint does not record which topics have a destination. So each attempt notes those topics in
+// the checkpoint store, and can then warn if an edit has dropped a destination, or if a new job
+// would deliver old records.
 
 // destinationNotes is the kind of the notes that name the topics with a destination.
 const destinationNotes = "destinations"
@@ -32,13 +33,15 @@ type destinationNoter struct {
 	layout   Layout
 	// isNewJob is true if the job has neither a checkpoint nor a savepoint to continue from.
 	isNewJob bool
-	// hasInFlight is true if the base has in-flight records. Those may be results in the old layout
-	// of a file sink, which the attempt writes among results in the new one.
+	// hasInFlight is true if the base has in-flight records. If an edit has changed the columns of
+	// a file sink, those records may still have the old columns, and the attempt writes them among
+	// results with the new ones.
 	hasInFlight bool
 }
 
-// note warns of each topic that has lost its destination since the last attempt, and
-// notes the current ones. A job without destinations makes no request.
+// note warns of each topic that has lost its destination since the last attempt, and notes the
+// current ones. A job without destinations does not read the notes at all, so note gives no warning
+// if an edit has removed the last destination.
 func (d destinationNoter) note(ctx context.Context) error {
 	now := stored.DestinationTopics(d.settings.Graph)
 	if len(now) == 0 {
@@ -113,7 +116,7 @@ func (d destinationNoter) noteLayouts(ctx context.Context) error {
 	return nil
 }
 
-// extents returns the log of each partition of a topic.
+// extents returns the first offset and the end offset of each partition of a topic.
 func (d destinationNoter) extents(ctx context.Context, t checkpoint.Topic) (logs []kafka.Extent, err error) {
 	var partitions []kafka.TopicPartition
 	for p := range int32(t.Partitions) { //nolint:gosec // the number of partitions fits

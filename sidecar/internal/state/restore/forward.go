@@ -19,7 +19,8 @@ import (
 // A step may have stored records that still wait, for example for the watermark. If an edit removes
 // or changes that step, they must not be lost. This file sends them on as in-flight records of the
 // new attempt. Some belong to a former output: a topic that the new pipeline no longer writes. The
-// attempt then opens that topic for them.
+// attempt then opens that topic, which means that it adds the topic to its transactions and writes
+// those records to it.
 
 // forwarder turns the waiting records that have no place in the new state into in-flight records.
 type forwarder struct {
@@ -38,7 +39,8 @@ type forwarder struct {
 	cursors []record.Position
 }
 
-// forward appends the new files to inFlight. It also returns the removed topics that they need.
+// forward stores the waiting records in files of in-flight records, and appends those files to
+// inFlight. It also returns the former outputs to which some of the records go.
 func (f forwarder) forward(
 	ctx context.Context, inFlight []record.InFlight,
 ) ([]record.InFlight, FormerOutputs, error) {
@@ -64,6 +66,7 @@ func (f forwarder) forward(
 		return nil, nil, stored.InScript(f.settings, f.transitions, err)
 	}
 	for _, rows := range former {
+		// Replaced counts the rows that Forward has left out because of later upserts in the topic.
 		f.warnOfUnwritten(rows, rows.Replaced, "it already has those rows, or newer ones for their keys")
 	}
 	if records > 0 {
@@ -84,10 +87,10 @@ func (f forwarder) addFormerOutputs(ctx context.Context, list []*topology.Former
 	return opened, nil
 }
 
-// placeFormerRows decides on the records that wait in one step for a removed topic. It discards
-// them if there are none, or if formerFinder.find calls them obsolete. Otherwise it opens the topic
-// and adds it to opened. For an upsert topic it also sets rows.Later, so that a waiting row does
-// not overwrite a newer one; see former_writers.go.
+// placeFormerRows decides on the records that wait in one step for a removed topic. If there are
+// none, or if formerFinder.find calls them obsolete, it marks rows as discarded and leaves the
+// topic alone. Otherwise it opens the topic and adds it to opened. For an upsert topic it also sets
+// rows.Later, so that a waiting row does not overwrite a newer one; see former_writers.go.
 func (f forwarder) placeFormerRows(ctx context.Context, rows *topology.FormerRows, opened FormerOutputs) error {
 	count, err := rows.Count(f.entries.Steps(ctx, f.settings))
 	if err != nil || count == 0 {
@@ -119,7 +122,8 @@ func (f forwarder) placeFormerRows(ctx context.Context, rows *topology.FormerRow
 }
 
 // openFormerOutput adds the topic to the attempt's transactions. For an upsert topic it also notes
-// the present end offsets, which separate the two checks in former_writers.go.
+// the present end offsets in o.seen. The restore searches the records before those offsets for
+// newer rows, and CheckOrder searches the later records before the commit; see former_writers.go.
 func (f forwarder) openFormerOutput(ctx context.Context, o *formerOutput) (err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, f.settings.Timeouts.Start, failure.ErrStartTimeout)
 	defer cancel()

@@ -15,9 +15,10 @@ import (
 // result. No phase receives this struct.
 type phases struct {
 	*Resolver
-	// layout has the partition counts and the plan. It does not yet fit the stored state.
+	// layout has the partition counts and the plan, as made without regard to the stored state. The
+	// plan that the attempt runs is at.Plan.
 	layout Layout
-	// txns is nil beside a running job.
+	// txns is nil if the phases run while the job is still running, which they must not fence.
 	txns *txsink.Transactions
 	// began is when the attempt began.
 	began time.Time
@@ -105,7 +106,8 @@ func (p *phases) loader() *loader {
 }
 
 // chooseFeatures decides which optional ways of storing state the plan uses; see
-// topology.StateFeature. An operator keeps those of its stored state, and an empty one may use all.
+// topology.StateFeature. An operator with stored state keeps the features with which that state was
+// written. An operator that starts empty may use all features.
 func (p *phases) chooseFeatures(context.Context) error {
 	p.at.Plan.ChooseFeatures(p.at.Transitions, func(topology.StateFeature) bool { return true })
 	return nil
@@ -155,9 +157,10 @@ func (p *phases) startNewSources(ctx context.Context) (err error) {
 	return err
 }
 
-// checkLayout fails with errStaleLayout if the topics have changed since the job was planned. It
-// runs after the wait for a consumer group, which may have read a partition that the plan lacks.
-// The job would later read that partition from its beginning.
+// checkLayout fails with errStaleLayout if the partition counts have changed since the job was
+// planned. A source that starts at a consumer group's offsets first waits for that group to stop.
+// Meanwhile a partition may be added, and the group may read from it. The plan lacks that
+// partition, so without this check the job would later read it from its beginning.
 func (p *phases) checkLayout(ctx context.Context) error {
 	now, err := p.LayOut(ctx)
 	if err == nil && !maps.Equal(now.Partitions, p.layout.Partitions) {
@@ -166,7 +169,8 @@ func (p *phases) checkLayout(ctx context.Context) error {
 	return err
 }
 
-// findDeliveryOffsets finds the offsets from which the sinks with deliver read their own topics.
+// findDeliveryOffsets finds the cursors: the offsets from which each sink with the option deliver
+// reads its own output topic, to send the records to a service.
 func (p *phases) findDeliveryOffsets(ctx context.Context) (err error) {
 	c := cursorFinder{settings: p.Settings, kafka: p.Kafka, outputs: p.at.Outputs, restored: p.at.Base.Cursors}
 	p.at.Base.Cursors, err = c.find(ctx)
@@ -235,8 +239,9 @@ func (p *phases) findReplayEnd(ctx context.Context) error {
 	return at.endAtCut(ctx, job, at.scope)
 }
 
-// trackRereadInput notes which input a rebuild or a rollback reads for the second time, so that a
-// redriven record does not count twice.
+// trackRereadInput notes which input a rebuild or a rollback reads for the second time. A dead
+// letter that was redriven (copied back into the input) is in that range twice, and the workers
+// must leave out the copy; see replayed.go.
 func (p *phases) trackRereadInput(ctx context.Context) (err error) {
 	at := p.at
 	r := replayRange{
@@ -256,7 +261,7 @@ func (p *phases) noteDestinations(ctx context.Context) error {
 }
 
 // keepSavepoint keeps the state from before a change of the pipeline as an automatic savepoint, to
-// which weir rollback can return. A bounded run has none.
+// which weir rollback can return. A bounded run (--until) takes no automatic savepoints.
 func (p *phases) keepSavepoint(ctx context.Context) error {
 	if p.at.Bound != nil {
 		return nil
@@ -272,14 +277,16 @@ func (p *phases) keepSavepoint(ctx context.Context) error {
 	return s.keepBeforeChange(ctx, own)
 }
 
-// advise only warns, and never fails.
+// advise warns of settings and topics that may not give the results that the user expects; see
+// advice.go. It never fails.
 func (p *phases) advise(ctx context.Context) error {
 	at := p.at
 	a := advisor{
 		settings: p.Settings, kafka: p.Kafka, catalog: p.Catalog, status: p.Status,
 		layout: at.Layout, positions: at.Base.Positions, groupOffsets: at.GroupOffsets, moves: at.moves,
 	}
-	// The attempt starts over if its repair takes no state from a savepoint, a kept query or a
+	// startsOver means that the attempt begins to compute all state from the input again. That is
+	// so if its repair takes no state from a savepoint (From), keeps no output (Kept), and reads no
 	// stored table.
 	if began := at.began; began != nil {
 		a.startsOver = began.From == nil && len(began.Kept)+len(began.Scope.StoredTables()) == 0

@@ -25,7 +25,8 @@ type requestReader struct {
 	settings    *settings.Settings
 	catalog     *checkpoint.Catalog
 	ownRevision func() (string, error)
-	// handsOver is true once the cluster has chosen another revision.
+	// handsOver is true once the cluster has chosen another revision. A rebuild request may ask the
+	// job to pause at that moment; see repair.Orders.Pauses.
 	handsOver bool
 }
 
@@ -35,7 +36,8 @@ type requests struct {
 	seeks seek.History
 	// bound is nil in a job without --until.
 	bound *checkpoint.Bound
-	// orders has the rebuild request, and what tells whether it is meant for this pipeline.
+	// orders has the rebuild request, and the revisions of this pipeline, with which the revision
+	// in the request is compared.
 	orders repair.Orders
 	// last is the checkpoint that the attempt follows. That is the last committed one, unless the job
 	// abandons a replay.
@@ -89,7 +91,10 @@ func (r requestReader) readOrders(ctx context.Context, m *checkpoint.Manifest) (
 	return orders, r.refuseUnrecognized(ctx, orders, m)
 }
 
-// awaitsPipeline reports whether a rebuild can go on only with the revision in its request.
+// awaitsPipeline reports whether a rebuild can go on only with the revision in its request. Both
+// arguments may be nil. If the repair r belongs to the request and is past its pause, that is so
+// during the replay only. Otherwise the replay has yet to begin, and it is so until the request
+// expires.
 func awaitsPipeline(request *checkpoint.Rebuild, r *checkpoint.Repair) bool {
 	if request.Caused(r) && !r.In(checkpoint.Pausing) {
 		return r.In(checkpoint.Replaying)
@@ -124,7 +129,9 @@ func (r requestReader) checkpointToFollow(
 	if !orders.Abandons(m.Repair) {
 		return m, nil
 	}
-	if orders.Request.Caused(m.Repair) && m.Repair.Rebuilding.Appends { // a second replay would repeat them
+	// The replay has written to a new append topic, and its request still stands. If the job
+	// abandoned it now, a later replay would append the same records again.
+	if orders.Request.Caused(m.Repair) && m.Repair.Rebuilding.Appends {
 		return nil, &repair.RefusedError{Reason: "revision " + m.Repair.Rebuilding.Revision + " is rebuilding the job, " +
 			"and appends records to a new topic; run that revision, or withdraw the rebuild with weir rebuild --cancel"}
 	}
@@ -134,16 +141,17 @@ func (r requestReader) checkpointToFollow(
 	return BeforeReplay(ctx, r.catalog, m)
 }
 
-// BeforeReplay returns the checkpoint from before the replay of m, as if it had been taken in place
-// of m. It returns m unless that belongs to a rebuild which can be abandoned.
+// BeforeReplay returns the checkpoint from before the rebuild whose replay has written m, with the
+// changes that inPlaceOf makes. If m does not belong to a replay that can be abandoned, it returns
+// m.
 func BeforeReplay(
 	ctx context.Context, catalog *checkpoint.Catalog, m *checkpoint.Manifest,
 ) (*checkpoint.Manifest, error) {
 	return inPlaceOf(ctx, catalog, m, m.Repair.Former())
 }
 
-// inPlaceOf returns the earlier checkpoint in the file blob as if it had been taken in place of m. It
-// returns m if blob is zero.
+// inPlaceOf reads the earlier manifest in the file blob, and gives it the checkpoint number and the
+// cursors of m, so that the job can continue from it instead of m. It returns m if blob is zero.
 func inPlaceOf(
 	ctx context.Context, catalog *checkpoint.Catalog, m *checkpoint.Manifest, blob record.Blob,
 ) (*checkpoint.Manifest, error) {
@@ -155,7 +163,8 @@ func inPlaceOf(
 		return nil, failure.WrapCheckpoint(err, m.Job, m.Checkpoint, blob.Name)
 	}
 
-	// Delivery does not go back with the state, so the cursors of m replace those of the earlier
+	// Records that a sink has delivered to a service stay delivered when the state goes back, and
+	// older cursors would send them again. So the cursors of m replace those of the earlier
 	// checkpoint. The cursors of a topic that the earlier pipeline did not deliver are dropped.
 	delivered := slices.DeleteFunc(slices.Clone(m.Cursors), func(c record.Position) bool {
 		return !slices.ContainsFunc(former.Cursors, func(was record.Position) bool { return was.Topic == c.Topic })

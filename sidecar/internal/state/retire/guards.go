@@ -61,9 +61,9 @@ func (p *Plan) hasLedger(ctx context.Context) (bool, error) {
 	return exists, err
 }
 
-// checkQuiet fails at the signs of a running job that checkStopped cannot see. A job without
-// transactions shows only by the checkpoints that it stores, so checkQuiet watches the store for a
-// while. It also fails if the checkpoints have changed since Survey listed them.
+// checkQuiet fails at the signs of a running job that checkStopped cannot see. For a job without
+// transactions, the only sign is that it stores new checkpoints, so checkQuiet watches the store for
+// a while. It also fails if the checkpoints have changed since Survey listed them.
 func (p *Plan) checkQuiet(ctx context.Context) error {
 	s, own := p.settings, p.stores[0]
 	if own.catalog == nil {
@@ -103,8 +103,10 @@ func (p *Plan) checkCluster(ctx context.Context) error {
 	}
 
 	topics := slices.Clone(p.last.Outputs)
+	// An input topic is evidence only if it is in the job's own Kafka cluster (Local), and a source
+	// still reads it (Continues). The positions of a removed source may be from a former cluster.
 	for _, at := range inputs.Local(p.last.Positions) {
-		if inputs.Continues(p.settings.Graph, at) { // a removed source keeps its positions in a former cluster
+		if inputs.Continues(p.settings.Graph, at) {
 			topics = append(topics, checkpoint.Topic{Topic: at.Topic, ID: at.TopicID})
 		}
 	}
@@ -121,8 +123,9 @@ func (p *Plan) checkCluster(ctx context.Context) error {
 
 func (p *Plan) notes() checkpoint.Notes { return p.stores[0].catalog.Notes("removal") }
 
-// clusterNote returns the key and the text of the note that noteCluster stores. It is valid only
-// for the run of the last checkpoint, and for this Kafka cluster.
+// clusterNote returns the key and the text of the note that noteCluster stores. The key names the
+// run (the attempt) that wrote the last checkpoint, and this Kafka cluster. So the note is not found
+// if the job has stored a checkpoint since, or if the command is given other brokers.
 func (p *Plan) clusterNote() string { return p.last.Run + " in " + p.client.Cluster.ID() }
 
 // noteCluster records in the checkpoint store that checkCluster has passed. That check looks for
@@ -137,7 +140,7 @@ func (p *Plan) noteCluster(ctx context.Context) error {
 
 // checkStore fails if the ledger belongs to a job with another checkpoint store.
 func (p *Plan) checkStore(ctx context.Context) error {
-	commit, err := p.txns.Hint(ctx)
+	commit, err := p.txns.Hint(ctx) // the last visible commit record in the ledger, or nil
 	if err != nil || commit == nil {
 		return err
 	}

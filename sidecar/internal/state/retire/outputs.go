@@ -51,6 +51,7 @@ func (p *Plan) addOutputs(ctx context.Context) error {
 	return nil
 }
 
+// written returns the output topics of the last checkpoint, or nil if there is no checkpoint.
 func (p *Plan) written() []checkpoint.Topic {
 	if p.last == nil {
 		return nil
@@ -81,6 +82,8 @@ func (p *Plan) addOutput(ctx context.Context, name string) (stays bool, _ error)
 		stays = kept != ""
 	}
 
+	// These sinks read their own topic to feed an external system. One that posts the records to a
+	// service (Deliver) gets no item in the list.
 	for _, sink := range p.settings.Graph.ReadingBack() {
 		if sink.Topic == name && sink.Deliver == nil {
 			err = errors.Join(err, p.addDestination(ctx, sink, at, stays))
@@ -113,8 +116,8 @@ func (p *Plan) whyKept(ctx context.Context, topic *kafka.Topic) (string, error) 
 }
 
 // otherWriter returns the evidence that a topic is not the job's alone, or "". A producer without a
-// known transactional ID may be an earlier one of the job. It is taken for that only if it has no
-// open transaction, and has not written since the job's last checkpoint.
+// known transactional ID may be an earlier one of the job. It counts as the job's own only if it has
+// no open transaction, and has not written since the job's last checkpoint.
 func (p *Plan) otherWriter(writers []kafka.Writer) string {
 	// The job's own transactional IDs are its name and a number.
 	own := regexp.MustCompile("^" + regexp.QuoteMeta(p.Job) + "-[0-9]+$")
@@ -142,14 +145,16 @@ func (p *Plan) addDestination(ctx context.Context, sink *topology.SinkNode, topi
 	p.Items = append(p.Items, Item{
 		Kind: "destination", Name: target.Label + " of sink " + sink.Name, Kept: "Weir removes no delivered results",
 	})
-	if target.Table == nil {
+	if target.Table == nil { // the destination is not a database table
 		return nil
 	}
 
 	to := target.Open(destination.Env{Sink: sink.Name, Topic: sink.Topic, Logger: p.settings.Logger}).(destination.Retirer)
 	p.closers = append(p.closers, to.Close)
 	cursors, err := to.Cursors(ctx, topic)
-	if err != nil && !p.options.Outputs { // the database may be retired already
+	// The database may have been shut down already. Without --outputs the cursors stay anyway, so the
+	// error is only shown in the list.
+	if err != nil && !p.options.Outputs {
 		p.Items = append(p.Items, Item{Kind: "offsets", Name: "sink " + sink.Name, Kept: err.Error()})
 		return nil
 	}

@@ -88,6 +88,8 @@ func (p *Plan) addStore(ctx context.Context, s *store) error {
 	}
 
 	keptOthers, keptSaved := "", ""
+	// These settings write no checkpoints to a separate store of savepoints. If it has some under the
+	// job's name, its files may belong to another deployment, so they all stay.
 	if s != p.stores[0] && len(s.refs) > 0 {
 		keptOthers = "the store has checkpoints, but is not checkpoint.store"
 		keptSaved = keptOthers
@@ -132,7 +134,8 @@ func (p *Plan) addFiles(s *store, item Item, names []string) {
 		if err := s.catalog.RemoveFiles(ctx, names); err != nil || p.last == nil {
 			return err
 		}
-		return p.notes().Remove(ctx, p.clusterNote()) // the checkpoints are the first files to go
+		// The checkpoints are removed before any other files, so they are gone by now.
+		return p.notes().Remove(ctx, p.clusterNote())
 	}
 	p.Items = append(p.Items, item)
 }

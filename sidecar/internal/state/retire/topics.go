@@ -42,8 +42,8 @@ func (p *Plan) addTopic(kind, name, kept string) {
 	})
 }
 
-// deleteTopic returns once the topic is gone. The next command would otherwise still find it, and then
-// wait for its leader.
+// deleteTopic deletes a topic, and waits until it is gone. Kafka deletes asynchronously, so the next
+// weir command could otherwise still find the topic, and wait for a partition leader that it lacks.
 func (p *Plan) deleteTopic(ctx context.Context, name string) error {
 	topic, err := p.topic(ctx, name)
 	if topic == nil {
@@ -114,7 +114,8 @@ var errOtherRecords = errors.New("it has records of another job or application")
 
 // addLedger adds the ledger topic. kafka.ledger may name any topic, so addLedger reads all of it.
 // The topic stays if the key of a record does not begin with the job's name, or if it is empty and
-// does not have the default name. Otherwise it must belong to the configured checkpoint store.
+// does not have the default name. Before a ledger is listed for removal, checkStore confirms that it
+// belongs to the configured checkpoint store. If it does not, the command fails.
 func (p *Plan) addLedger(ctx context.Context) error {
 	name := p.settings.Ledger
 	if hasLedger, err := p.hasLedger(ctx); err != nil || !hasLedger {

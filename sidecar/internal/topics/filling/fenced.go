@@ -18,8 +18,9 @@ func isFenced(err error) bool {
 	return errors.Is(err, kerr.ProducerFenced) || errors.Is(err, kerr.InvalidProducerEpoch)
 }
 
-// awaitSilence returns once the topic has not grown for a period. Without this wait, two instances
-// would abort each other's copy for ever.
+// awaitSilence returns once the topic has not grown for a period. A writer calls it after another
+// instance has fenced it. If it retried at once, it would fence that instance in turn, and the two
+// would abort each other's transactions forever.
 func (f *filler) awaitSilence(ctx context.Context, period time.Duration) error {
 	before, err := f.describe(ctx)
 	if err != nil {

@@ -25,7 +25,8 @@ import (
 // finalError is an error that another attempt would repeat.
 type finalError struct{ error }
 
-// OperatorDecides reports that a restart cannot fix the error.
+// OperatorDecides marks the error as one that a restart cannot fix. failure.NeedsIntervention tests
+// for this method, so that the job stops for an administrator instead of starting another attempt.
 func (finalError) OperatorDecides() bool { return true }
 
 // CreateTopics creates the missing topics of the sources with fill. Any instance may call it.
@@ -53,8 +54,9 @@ func create(ctx context.Context, cluster *kafka.Cluster, topic string) error {
 	return cluster.AwaitTopic(ctx, topic)
 }
 
-// maxBrokenScans limits the copies that the database may interrupt. Each leaves aborted rows in a topic
-// without retention, so endless attempts would fill the disks of the brokers.
+// maxBrokenScans limits the copies that the database may interrupt. Each leaves aborted rows in the
+// topic, and the topic's retention is unlimited, so endless attempts would fill the disks of the
+// brokers.
 const maxBrokenScans = 3
 
 // brokenScanError is an error of the database after the first row.
@@ -159,7 +161,9 @@ func (f *filler) run(ctx context.Context) error {
 	}
 
 	log.Info("copied the rows of the input to its topic", "rows", count)
-	_, err = f.isFilled(ctx) // waits for the marker of the commit
+	// Consumers see the rows only once the broker has written the transaction's commit marker.
+	// isFilled waits for that.
+	_, err = f.isFilled(ctx)
 	return err
 }
 
@@ -184,7 +188,8 @@ func (f *filler) isFilled(ctx context.Context) (bool, error) {
 	return false, err
 }
 
-// describe returns the topic with spans that end at its high watermarks.
+// describe returns the topic with the range of offsets (scan.Span) of each partition. The ranges
+// end at the high watermarks, so they include the records of open transactions.
 func (f *filler) describe(ctx context.Context) (*scan.Topic, error) {
 	t, err := f.client.Describe(ctx, f.topic)
 	if err != nil {

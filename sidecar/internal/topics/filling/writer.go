@@ -25,8 +25,9 @@ const (
 	maxBuffered, maxRow = 16 << 20, 950 << 10
 )
 
-// writer owns the transactional ID of a topic. After an error it leaves its transaction to the next
-// writer, because only this job reads the topic.
+// writer owns the transactional ID of a topic. After an error it does not abort its transaction.
+// The next writer does that when it takes over the ID. Until then the open transaction blocks
+// read_committed consumers, which is harmless because only this job reads the topic.
 type writer struct {
 	client  *kgo.Client
 	timeout time.Duration
@@ -76,7 +77,8 @@ func (w *writer) commit(ctx context.Context, rows *fill.Input) (count int, err e
 	ctx, cancel := context.WithTimeoutCause(ctx, w.timeout, finalError{tooSlow})
 	defer cancel()
 
-	// The client retries a record that it has sent for as long as it is open.
+	// Once the client has sent a record, it keeps retrying it even after ctx has ended. Only
+	// closing the client stops that, and lets produce return.
 	stop := context.AfterFunc(ctx, w.close)
 	defer stop()
 
@@ -106,8 +108,8 @@ func (w *writer) produce(ctx context.Context, rows *fill.Input) (count int, _ er
 		switch {
 		case ctx.Err() != nil:
 			return 0, context.Cause(ctx)
-		// The database has failed halfway, which leaves aborted rows in the topic. Copier limits
-		// such retries.
+		// rows.Table is set if the input is a database table. This scan has failed halfway, which
+		// leaves aborted rows in the topic. Copier limits such retries.
 		case err != nil && rows.Table != nil && count > 0:
 			return 0, brokenScanError{err}
 		case err != nil && rows.Table != nil: // the database may come back

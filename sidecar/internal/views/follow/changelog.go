@@ -11,10 +11,12 @@ import (
 // A client that follows a view needs the changes since the rows that it has. Each instance keeps
 // the latest changes in memory for that. A client that is further behind gets all rows again.
 
-// changeOverhead is the memory of a Change beside its rows. A reader copies chunkBytes at a time.
+// changeOverhead is the memory of a Change beside its rows. Changes.Next returns about chunkBytes of
+// changes at a time.
 const changeOverhead, chunkBytes = 128, 256 << 10
 
-// Mark identifies the rows of a view on every instance. Neither field decreases in a replica.
+// Mark identifies one state of a view: two instances with the same mark have the same rows. Neither
+// field decreases in a replica.
 type Mark struct {
 	// Position is the sum of the topic's end offsets at a checkpoint. Horizon is the time before
 	// which rows have expired, or 0.
@@ -36,8 +38,9 @@ type Change struct {
 
 func (c *Change) bytes() int { return cap(c.Old) + cap(c.New) + changeOverhead }
 
-// changelog has the latest changes of a replica. They are not netted, so a client can also resume
-// from a checkpoint that this instance has skipped: it then gets some changes again.
+// changelog has the latest changes of a replica. It keeps each change of a key, and not only the
+// net result between two checkpoints. So a client can also resume from a checkpoint that this
+// instance has skipped: it then gets some changes again.
 type changelog struct {
 	// limit returns the most bytes that the changes may take.
 	limit func() int

@@ -1,7 +1,8 @@
 // Package follow keeps the local index of a view equal to its topic at committed checkpoints.
 //
-// One goroutine for each view reads the topic up to the ends in a manifest, and then publishes a
-// Version. A reader takes the current Version, and never waits for that goroutine.
+// One goroutine for each view reads the topic up to the end offsets in a checkpoint's manifest, and
+// then publishes a Version. A reader takes the current Version, and never waits for that goroutine.
+// A stream, in this package, is a client's subscription to the changes of a view.
 //
 // The end offsets of the topic at a checkpoint are called a cut. A replica is the local index
 // together with the offsets up to which it has read. It is loaded first, and published once it has
@@ -10,13 +11,16 @@
 //
 // # Compaction
 //
-// Kafka may remove a record below a cut because of a later record above it. A replica that has
-// passed a gap therefore notes the last stable offsets, and is not published before a cut has all
-// transactions below them. A gap may also hide a tombstone. A published replica that meets one is
-// replaced by a new one, and its last Version is served meanwhile.
+// Kafka may remove a record below a cut because of a later record above it. A replica that stops at
+// that cut would then lack the row. So a replica that has passed a gap notes the topic's last stable
+// offsets, and is published only at a cut that includes all transactions below those offsets.
 //
-// Some brokers leave offsets unused. Those are no gaps if the topic's compaction lag covers them.
-// Trimmed offsets are no gap if the replica has seen that they held only markers (passMarkers).
+// A gap may also hide a tombstone. A published replica that meets a gap is therefore replaced by a
+// new one, and its last Version is served meanwhile.
+//
+// Some brokers leave offsets unused. Missing offsets count as unused, and not as a gap, if they are
+// so recent that the topic's compaction lag keeps the log cleaner away from them. Trimmed offsets are
+// no gap if the replica has seen that they held only transaction markers (passMarkers).
 //
 // # Snapshots
 //
@@ -33,10 +37,12 @@
 //
 // # Retention
 //
-// The horizon of a Version follows from the newest row and the time of the checkpoint. A replica
-// deletes all rows before the horizon, and only then publishes the Version. So all instances have the
-// same rows at a checkpoint. A stream resumes from a Mark, which includes the horizon.
+// The horizon of a Version is the time before which its rows have expired. It follows from the time
+// of the newest row and that of the checkpoint. A replica deletes all rows before the horizon, and
+// only then publishes the Version. So all instances have the same rows at a checkpoint. A stream
+// resumes from a Mark, which includes the horizon.
 //
 // The newest row counts even after its deletion. Once compaction has removed it, a load without a
-// snapshot has an earlier horizon until an equally new row arrives. A stream that moves there is reset.
+// snapshot has an earlier horizon until an equally new row arrives. A client that reconnects to
+// such a replica with a later horizon gets all rows again.
 package follow

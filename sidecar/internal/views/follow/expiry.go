@@ -44,8 +44,10 @@ func newExpiry(r viewdef.Retention) expiry {
 	return expiry{Retention: r, values: make([][]byte, len(r.Columns))}
 }
 
-// horizon returns the time before which rows have expired. It follows the newest row, because a time may
-// be in any zone. It also follows the checkpoint, so that a row from the future cannot empty the view.
+// horizon returns the time before which rows have expired. It counts the period back from the time
+// of the newest row, because the rows may have local times that are hours behind the wall clock. If
+// the time of the checkpoint is earlier, it counts from that, so that a row from the future cannot
+// empty the view.
 func (e *expiry) horizon() int64 {
 	period := e.Period.Milliseconds()
 	exact := min(e.Newest, e.now) - period
@@ -75,7 +77,8 @@ func parseMillis(text string) int64 {
 }
 
 // admit returns the row of a record with the given timestamp, or nil if the row has expired. It
-// also notes the row's time in expiry.Times.
+// also updates Newest, the greatest time of any row, and Lead, the most by which the time of a row
+// has exceeded the timestamp of its record.
 //
 // A replica that is loading uses the current horizon. A published one uses the older horizon of its
 // last sweep, so it stores the rows between the two, and the next sweep deletes them. A client may
@@ -92,7 +95,7 @@ func (r *replica) admit(row []byte, timestamp time.Time) []byte {
 	}
 
 	horizon := e.swept
-	if r.log == nil {
+	if r.log == nil { // the replica is still loading
 		horizon = e.horizon()
 	}
 	if at < horizon {
@@ -102,8 +105,8 @@ func (r *replica) admit(row []byte, timestamp time.Time) []byte {
 	return row
 }
 
-// sweep deletes all expired rows, at the end of a load and after each step of the horizon. Streams
-// get the deletions as changes at position.
+// sweep deletes all expired rows, at the end of a load and after each step of the horizon. The
+// clients that follow the view get the deletions as changes at position; see Mark.Position.
 func (r *replica) sweep(ctx context.Context, position int64) error {
 	e := &r.expiry
 	// A published replica (it has a log) has nothing to delete until the horizon moves.

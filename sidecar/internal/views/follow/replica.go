@@ -22,7 +22,8 @@ import (
 // Above largeRead offsets, a replica fetches one partition at a time, which takes less memory.
 const largeRead = 50_000
 
-// batchRows is the most changes that a replica nets and sorts together. They come from one fetch.
+// batchRows is the most changes that a replica applies to its index together, where the changes of
+// one key are merged. They come from one fetch.
 const batchRows = 16 << 10
 
 // registryTimeout is the time after which a view reports that it waits for a schema.
@@ -49,7 +50,8 @@ type replica struct {
 	checked time.Time
 	run     string
 	expiry  expiry
-	// indexed is true after index.FinishLoad. log is nil until the replica is published.
+	// indexed is true once the first load is complete, and the secondary indexes are built. log is
+	// nil until the replica is published.
 	indexed bool
 	log     *changelog
 	gaps    gaps
@@ -63,7 +65,8 @@ type replica struct {
 	record record.Record
 }
 
-// precedes reports whether reading on leads to the cut.
+// precedes reports whether the replica can reach the cut by reading further. That needs the same
+// topic with the same partitions, and no offset beyond the cut.
 func (r *replica) precedes(cut commits.Cut) bool {
 	if cut.TopicID != r.topic.ID || len(cut.Ends) != len(r.next) {
 		return false
@@ -139,8 +142,8 @@ func (r *replica) readSpans(ctx context.Context, spans []scan.Span, target int64
 }
 
 // noteLoaded reports the progress of a load from position towards target, both sums of offsets.
-// Progress also clears the failure in the view's state. The rows of a snapshot count in place of
-// the offsets before it.
+// Progress also clears the failure in the view's state. A replica that began with a snapshot has
+// not read the offsets before it, so the snapshot counts with its number of rows instead.
 func (r *replica) noteLoaded(position, target int64) {
 	if state := r.view.State(); state.Failed {
 		r.view.set(State{Version: state.Version})
@@ -160,11 +163,13 @@ func (r *replica) decodeAll(ctx context.Context, records []*scan.Record) ([]inde
 	writes := make([]index.Write, 0, len(records))
 	var key []byte
 	for i, fetched := range records {
-		r.index.Pace()
+		r.index.Pace() // lets waiting readers of the view run
 		change, err := r.decode(decoding, fetched)
 		if errors.Is(err, viewdef.ErrMalformed) {
 			r.skip(fetched, err)
-			change.Row = nil // compaction removes the former row too
+			// The key's row is deleted. Compaction will remove its former record, so a replica that
+			// loads later would not have that row either.
+			change.Row = nil
 		} else if err != nil {
 			return writes, err
 		}

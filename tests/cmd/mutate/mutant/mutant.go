@@ -1,4 +1,6 @@
-// Package mutant switches mutations on. Only the sources that the command mutate rewrites import it.
+// Package mutant switches mutations on. A mutation is a small deliberate bug, such as <= in place
+// of <, with which the command mutate measures how much the tests catch. Only the sources that the
+// command rewrites import this package.
 package mutant
 
 import (
@@ -37,7 +39,8 @@ func parseIDs(list string) (on [MaxID + 1]bool) {
 }
 
 // On reports whether a mutation is on, and records that it was reached. Callers ask only when the
-// answer changes a value, so that fewer tests have to run.
+// mutation would change a value. A test for which it makes no difference thus does not count as
+// reaching it, and need not run with it.
 func On(id int) bool {
 	// Only the first call writes the file. The Load spares all later calls a write to shared
 	// memory.

@@ -20,7 +20,7 @@ func added(dir string, files []string) error {
 		if err != nil {
 			return err
 		}
-		stored, _, err := parse(string(text), m) // compare reports the unresolved types
+		stored, _, err := parse(string(text), m) // the command compare reports unresolved types
 		if err != nil {
 			return fmt.Errorf("%s: %w", file, err)
 		}
@@ -44,8 +44,8 @@ func (n exportedName) String() string {
 }
 
 // exportedNames returns what the public packages of m declare. That excludes the methods of a type
-// for which such a package only has an alias. It also excludes fields, because a new setting or a new
-// member of a stored format needs an exported one.
+// for which such a package only has an alias. It also excludes struct fields. A new setting or a
+// new member of a stored format cannot avoid an exported field, so such additions are allowed.
 func exportedNames(m *module) (names []exportedName) {
 	for _, pkg := range m.packages {
 		for _, name := range pkg.Scope().Names() {

@@ -8,13 +8,14 @@
 // The output of compare is a JSON object with a list of changes for each file. The command exits with
 // 0 if it could compare them, whatever it found.
 //
-// apidiff compares one package at a time and identifies types of other packages by name. It
-// therefore rejects a type that moved and left an alias, and it does not inspect the fields and
-// methods of that type. apicheck merges all packages of a module into one before it calls apidiff.
-// Moving a type then equals renaming it within a package, which apidiff handles.
+// The comparison uses golang.org/x/exp/apidiff. apidiff compares one package at a time and
+// identifies types of other packages by name. It therefore rejects a type that moved and left an
+// alias, and it does not inspect the fields and methods of that type. apicheck merges all packages
+// of a module into one before it calls apidiff. Moving a type then equals renaming it within a
+// package, which apidiff handles.
 //
-// A recorded API is Go source without function bodies. Export data would be simpler to write, but a
-// later toolchain need not read it.
+// A recorded API is Go source without function bodies. The compiler's binary export data would be
+// simpler to write, but a later Go toolchain may be unable to read it.
 package main
 
 import (
@@ -47,8 +48,8 @@ func run(args []string) error {
 	return errors.New("expected record DIRECTORY, compare DIRECTORY FILE..., or added DIRECTORY FILE...")
 }
 
-// record prints the API of a module. It first reads the text back, and fails if apidiff can tell it
-// from the module in any way.
+// record prints the API of a module. As a check of the printer, it first parses the text again, and
+// fails if apidiff finds any difference between the result and the module.
 func record(dir string) error {
 	m, err := load(dir)
 	if err != nil {

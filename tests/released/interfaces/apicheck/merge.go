@@ -51,7 +51,9 @@ func move(obj types.Object, pkg *types.Package, name string) types.Object {
 }
 
 // forwardedGeneric returns G if obj is declared as A[P] = G[P] with the constraints of G, and nil
-// otherwise. Such an alias is interchangeable with G, but apidiff sees an instantiation in it.
+// otherwise. A generic type that has moved leaves such an alias, which is interchangeable with G.
+// But apidiff would take it for an instantiation of G and report a change, so move gives it G
+// itself.
 func forwardedGeneric(obj *types.TypeName) *types.Named {
 	alias, ok := obj.Type().(*types.Alias)
 	if !ok || alias.TypeParams().Len() == 0 {

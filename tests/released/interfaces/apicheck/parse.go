@@ -69,7 +69,8 @@ func (c *checker) check(path string) *types.Package {
 			Importer: c, IgnoreFuncBodies: true,
 			Error: func(err error) { c.problems = append(c.problems, err.Error()) },
 		}
-		c.checked[path], _ = config.Check(path, c.positions, []*ast.File{c.files[path]}, nil) // Error has got them all
+		// The returned error is ignored, because config.Error has already received every error.
+		c.checked[path], _ = config.Check(path, c.positions, []*ast.File{c.files[path]}, nil)
 	}
 	return c.checked[path]
 }

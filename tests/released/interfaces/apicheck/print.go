@@ -88,7 +88,7 @@ func (p *printer) declareConstant(c *types.Const) {
 	value := c.Val().ExactString()
 	switch {
 	case basic.Info()&types.IsFloat != 0:
-		value = "1.0 * " + value // the exact form can be an integer, or a fraction of two
+		value = "1.0 * " + value // ExactString may give 3 or 1/3, which would parse as integers
 	case basic.Kind() == types.UntypedRune:
 		code, _ := constant.Int64Val(c.Val())
 		value = strconv.QuoteRune(rune(code))

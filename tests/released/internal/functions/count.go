@@ -7,10 +7,11 @@ import (
 )
 
 // Count returns the option for the Go function "count". This file is also compiled with the
-// releases, so it uses only the API of 049076b, and no other file of the package.
+// releases, so it uses only the API of release 0.2.0 (commit 049076b), and no other file of the
+// package.
 func Count() weir.Option { return weir.WithFunc("count", count) }
 
-// event is an input value. V is added to the sum. RingAt, unless it is 0, sets the timer ring to
+// event is an input value. V is added to the sum. RingAt, unless it is 0, sets the timer "ring" to
 // that time, in Unix milliseconds.
 type event struct {
 	V      int
@@ -24,8 +25,8 @@ type tally struct {
 	Timer      string `json:",omitempty"`
 }
 
-// count emits the tally of the key for each record and each timer. Each record with a value sets
-// the timer quiet again, which clears the tally after two hours without such a record.
+// count emits the tally of the key for each record and each timer. Each record with a value
+// restarts the timer "quiet", which clears the tally after two hours without such a record.
 func count(c *weir.Context[tally, tally], e weir.Event[event]) error {
 	state, _ := c.State()
 	if e.Value != nil {

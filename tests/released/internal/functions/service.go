@@ -20,8 +20,8 @@ import (
 // LockedKey is the key that the route /charge can postpone.
 const LockedKey = "locked"
 
-// Service has the routes /echo and /charge. Any other path is the function count, and takes the
-// deliveries of the sink "delivered".
+// Service has the routes /echo and /charge. Any other path runs countRemotely. The service also
+// receives the records that the sink "delivered" posts.
 type Service struct {
 	// Down makes each call fail with the status 503.
 	Down atomic.Bool
@@ -98,7 +98,7 @@ func (s *Service) charge(in *servicetest.Invocation) error {
 }
 
 // countRemotely does the same as the Go function count, but as a service. in.Timer is "" for a
-// record, and the state null clears the state.
+// record, and setting in.State to the JSON null clears the state.
 func countRemotely(in *servicetest.Invocation) (err error) {
 	var state tally
 	if in.State != nil {

@@ -13,8 +13,9 @@ import (
 // [country, zip], a row has a key such as ["de","10115"]. A stream whose zip is an int asks for
 // ["de",10115], and would silently match nothing. This check makes that a validation error.
 
-// checkFileLookup reports a key of the left side that can match no row of a file. Keys match by their
-// text, and a string in a list has quotes.
+// checkFileLookup reports a key of the join's left side that can match no row of a file. Keys match
+// by their text. In the text of a list a string has quotes, so "1" and 1 differ there. A key of one
+// column has no quotes, so its type needs no check.
 func (c *compilation) checkFileLookup(path string, left *dag.SideNode, file *filetable.Source) {
 	if left.Key == nil || len(file.Key) == 0 {
 		return
@@ -24,6 +25,7 @@ func (c *compilation) checkFileLookup(path string, left *dag.SideNode, file *fil
 	parts, whole := left.Shape.Types.Elements(left.Key.Program.Unguarded().Scalar().Root), left.Key.Program.Type()
 	switch {
 	case len(file.Key) == 1:
+		// In a JSON file, the one key column may itself hold a list.
 		if parts != nil && file.CSV != nil {
 			c.fault(path, "is a list, but %s has only the key column %s; give both keys the same parts", file.Name, file.Key[0])
 		}

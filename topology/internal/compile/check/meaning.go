@@ -24,7 +24,8 @@ func rekeyed(in *format.Shape, key *dag.KeyChange) {
 	in.Made = made
 }
 
-// makes sets o.Out.Made to the meanings in made, and adds that of the key.
+// makes sets o.Out.Made to made, which has the meanings of the columns that o computes. It adds the
+// meaning of the input's key under the name "key", since the results keep that key.
 //
 // The key also gets an entry under its own name, such as shop, unless a column has that name. A
 // name that means itself needs no entry.
@@ -46,12 +47,15 @@ func (c *compilation) makes(o *dag.OperatorNode, made map[string]string) {
 }
 
 // forgetKey drops the name and the type of the results' key if the verb makes its own keys. Such a
-// verb describes them in KeyMeans, as flat_map over a table does with "key and a position".
+// verb sets KeyMeans to a description of them, which becomes the meaning of the key. For example,
+// flat_map over a table keys each result by the old key and the position of the element.
 func forgetKey(o *dag.OperatorNode) {
 	if o.Compiled.KeyMeans == "" {
 		return
 	}
-	// After key: shop, the name shop has stood for the old key, unless it is a column too.
+	// After key: shop, Made["shop"] has the meaning of the old key, which no longer applies. The
+	// entry stays if the name also has another use: as a column, or as "value" (dag.WholeValue),
+	// under which expressions read the entire value of a record.
 	if o.Out.Fields.Index(o.Out.Key.Name) < 0 && o.Out.Key.Name != dag.WholeValue {
 		delete(o.Out.Made, o.Out.Key.Name)
 	}

@@ -47,8 +47,10 @@ func (c *compilation) operators() {
 	}
 }
 
-// previously refuses a former name that is still in use, or that two operators claim. The state
-// that such a name refers to would depend on when the job starts.
+// previously checks the option of that name, with which a renamed operator inherits the state
+// stored under its former name. It refuses a former name that is still in use, or that two
+// operators claim. With a name in use, the stored state could be that of the renamed operator or
+// that of the name's new owner, depending on which pipeline wrote the checkpoint.
 func (c *compilation) previously(path string, o written.OperatorSpec) {
 	if o.Previously == "" {
 		return
@@ -79,7 +81,8 @@ func (c *compilation) sorted() []written.OperatorSpec {
 		i := slices.IndexFunc(left, func(o written.OperatorSpec) bool {
 			return !slices.ContainsFunc(c.graph.Verbs.InputsOf(o), func(f string) bool {
 				if !slices.Contains(c.known, f) {
-					f = stepname.Owner(f) // a branch
+					// f may be OPERATOR.BRANCH, a further output of an operator.
+					f = stepname.Owner(f)
 				}
 				return slices.Contains(c.known, f) && !slices.Contains(done, f)
 			})
@@ -125,8 +128,9 @@ func (c *compilation) keyChange(path, verbName, source string, in *format.Shape)
 		return nil
 	}
 
-	// With nullParts, a missing header in a list or an object becomes null, and not "". A null part
-	// matches nothing in a join, and deduplicate warns about it.
+	// In a key such as [shop, headers["id"]], a missing header normally becomes "". With nullParts
+	// it becomes null, which matters to two verbs: a null part matches nothing in a join, and
+	// deduplicate warns about it. See Scope.AsKey for why other verbs keep "".
 	nullParts := verbName == "join" || verbName == "deduplicate"
 	return &dag.KeyChange{Scope: scope, Program: scope.AsKey(program, nullParts)}
 }
@@ -193,9 +197,10 @@ func (c *compilation) keyColumn(o written.OperatorSpec, node *dag.OperatorNode) 
 	return row.Column{Name: name, Type: t}
 }
 
-// carryKey keeps the former key of rows as a further column of in, which the key change k fills. A
-// row {n: 3} of an aggregate by shop becomes {n: 3, shop: "berlin"}. Nothing is added if the key
-// has no name, or is a column already.
+// carryKey adds the key that rows have before the key change k to the shape in, as a further
+// column, and sets k.Carry so that k fills that column. A row {n: 3} of an aggregate by shop
+// becomes {n: 3, shop: "berlin"}. Otherwise the shop would be lost with the old key. Nothing is
+// added if the key has no name, or is a column already.
 func (c *compilation) carryKey(path string, k *dag.KeyChange, in *format.Shape) {
 	if in.Format != format.Row || in.Key.Name == "" || in.Fields.Index(in.Key.Name) >= 0 {
 		return

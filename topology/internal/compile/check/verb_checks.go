@@ -15,8 +15,9 @@ import (
 // Traits are promises of a verb on which the compiler relies, such as "at most one result for each
 // record". A contradiction among them is a bug in the verb, and not in the pipeline.
 
-// checkCombiner refuses pre_aggregate if merging partial results may fail, unless on_error is fail
-// for all records. MayFail has the reason for such a failure, or is empty.
+// checkCombiner refuses pre_aggregate if merging partial results may fail, unless the policy is
+// on_error: fail for every record that reaches the operator. Records from different sources can
+// have different policies. MayFail has the reason why a merge may fail, or is empty.
 func (v *verbCompilation) checkCombiner() {
 	if c := v.node.Compiled.Combiner; c != nil && c.Enabled && c.MayFail != "" && !v.graph.FailsOnError(v.node) {
 		v.errorf(v.args.Get(combine.Option),
@@ -27,8 +28,10 @@ func (v *verbCompilation) checkCombiner() {
 
 // checkTraits returns an error if the traits contradict the rest of c.
 //
-// PassesRecords promises unchanged keys, values and headers. OneAtMost promises at most one result
-// for each record. Elements promises a list of results that a replay repeats, as with flat_map.
+// PassesRecords promises unchanged keys, values and headers, which includes the promise of
+// PassesValues. OneAtMost promises at most one result for each record, and is defined only for
+// verbs with one input. Elements promises that a record gives the same list of results each time it
+// is processed, as with flat_map. Such a verb may neither have state nor accept a table as input.
 func checkTraits(c *verb.Compiled) error {
 	switch t := c.Traits; {
 	case t.PassesRecords && !c.PassesValues:

@@ -14,7 +14,7 @@ import (
 )
 
 // To prune is to drop the columns that nothing reads. Both rules here ask dag.Graph.Needs which
-// columns are read. They differ in the price: a pruned record between subtasks is soon gone, but a
+// columns are read. They differ in their risk: a pruned record between subtasks is soon gone, but a
 // pruned record in the state lacks the columns that an edit may want.
 
 // pruneExchange drops unread columns at the key change before a verb with state, if no step stores
@@ -99,7 +99,8 @@ func declareStored(g *dag.Graph) {
 
 // pruneState drops the columns that Marks.Stored lacks, at the first step of an operator. That is
 // the key change if there is one, because it scans the value anyway and precedes the exchange
-// between subtasks. Otherwise the storing step prunes, but only if it sorts.
+// between subtasks. Otherwise the storing step prunes. It does so only if it sorts, because the mark
+// applies to the records that the step buffers.
 //
 // Below, the orders that wait for the watermark in total.order have only their price.
 //
@@ -163,7 +164,9 @@ func operatorReads(g *dag.Graph, o *dag.OperatorNode, side int, results needed.C
 	return verbReads(o, side, results).Union(ReadByKey(g, o, side))
 }
 
-// verbReads returns the columns of one side that the verb needs if the readers of o need results.
+// verbReads returns the columns of one side that the verb needs. results are the columns that the
+// readers of o need.
+//
 // Every expression counts, even if nothing reads its result, because it may fail. All columns count
 // if the compiler cannot see what the verb reads, or if it writes dead letters or late records.
 func verbReads(o *dag.OperatorNode, side int, results needed.Columns) (columns needed.Columns) {
@@ -202,7 +205,7 @@ func ReadBy(e *expression.Program, o *dag.OperatorNode, side int) (columns neede
 	for _, name := range e.Names() {
 		switch of, field := expression.SideOf(name); {
 		case of != side:
-		case field == "" || field == dag.WholeValue:
+		case field == "" || field == dag.WholeValue: // the whole side, as in left or left.value
 			return needed.All()
 		// left.key reads the record's key, unless the side has a column of that name.
 		case field != dag.RecordKey || in.Fields.Index(field) >= 0:
@@ -213,7 +216,7 @@ func ReadBy(e *expression.Program, o *dag.OperatorNode, side int) (columns neede
 }
 
 // fieldsOf returns the columns that an expression over one input reads. An attribute such as
-// timestamp is not a column.
+// timestamp is not a column. dag.WholeValue is the name "value", which reads all columns.
 func fieldsOf(e *expression.Program, in *format.Shape) (columns needed.Columns) {
 	for _, name := range e.Names() {
 		if name == "" || name == dag.WholeValue {

@@ -19,8 +19,8 @@ type Options struct {
 	PruneTables bool
 }
 
-// rule is one optimization. apply marks steps of a graph, and calls did for each, with a text for
-// weir plan.
+// rule is one optimization. apply marks steps of a graph. It reports each marked step to the
+// callback did, with a text for weir plan.
 type rule struct {
 	name  string
 	apply func(g *dag.Graph, did func(step, what string))
@@ -38,7 +38,9 @@ var rules = []rule{
 func Apply(g *dag.Graph, o Options) {
 	g.Marks = map[string]dag.Marks{}
 	g.Explanation = dag.Explanation{Streams: explain(g), Rules: []dag.Note{}, RulesOff: o.NoRules}
-	if o.PruneState { // also without rules, because an earlier attempt may have pruned the state
+	// Checkpoints must list the columns that the stored records are sure to have. That is needed even
+	// with NoRules, because an earlier attempt may have pruned the state.
+	if o.PruneState {
 		declareStored(g)
 	}
 	if o.NoRules {
@@ -61,7 +63,8 @@ func mark(g *dag.Graph, step string, change func(*dag.Marks)) {
 }
 
 // skipSort marks the steps that would sort an input which is in order already. Their records then
-// bypass the queue. Below, first has sorted the orders, and total keeps their key.
+// bypass the queue. In the example, the operator "first" has sorted the orders, and "total" keeps
+// their key.
 //
 // Example of skip_sort:
 //

@@ -18,12 +18,12 @@ import (
 // column is a column of a row that exists only in registers.
 type column struct {
 	value *typed.Register
-	// unparsed is true if value may hold JSON text in place of the value that a reader gets.
+	// unparsed is true if value may hold JSON text that must be parsed before a later step reads it.
 	unparsed bool
 }
 
-// store returns the column of type t for the results in x. Its instruction fails where
-// row.Schema.Append would.
+// store compiles the conversion of the register x to a column of type t. The instruction fails for
+// the values that row.Schema.Append would refuse for such a column.
 func store(b *typed.Builder, x *typed.Register, t row.Type) column {
 	switch {
 	case t == row.Any:
@@ -38,8 +38,8 @@ func store(b *typed.Builder, x *typed.Register, t row.Type) column {
 }
 
 // storeAny compiles the write to a column of type Any. It turns floats and decimals into their JSON
-// text, from which a reader may get another kind. A string that is not valid UTF-8 takes the
-// general path.
+// text, as writing a row does. A later step parses that text, and may get a value of another kind.
+// A string that is not valid UTF-8 takes the general path.
 func storeAny(b *typed.Builder, x *typed.Register) *typed.Register {
 	return b.Emit("store any", func(out *typed.Register) typed.Instruction {
 		var text []byte
@@ -73,7 +73,7 @@ func (c column) read(b *typed.Builder) *typed.Register {
 			}
 
 			ok := out.Set(row.FromJSON(c.value.Value.Text()))
-			if out.Value.Kind() == row.IsFloat { // a reader of decimals needs the digits
+			if out.Value.Kind() == row.IsFloat { // a later conversion to a decimal needs the exact digits
 				out.JSON = c.value.Value.Text()
 			}
 			return ok
@@ -87,9 +87,10 @@ type input struct {
 	step int
 }
 
-// Read implements typed.Input. It resolves a name as expression.Scope does. A column of the row has
-// precedence over a name for the record's key. Of the record's attributes, it provides the key, the
-// timestamps and tombstone. It returns nil for anything else.
+// Read implements typed.Input. It resolves a name as expression.Scope does. The record's key can be
+// read under the name of the field that it was set from (scalar.NamedKey), unless the row has a
+// column of that name. Of the record's attributes, Read provides the key, the timestamps and
+// tombstone. It returns nil for anything else.
 func (in *input) Read(b *typed.Builder, c scalar.Column) *typed.Register {
 	i, r := in.run.schema.Index(c.Name()), in.run
 	var attribute string
@@ -130,7 +131,7 @@ type writer struct {
 	// sparse is nil unless some columns are pruned, and so always null. It then has the indexes of
 	// the columns that are not.
 	sparse []int
-	// names has the JSON text before each column.
+	// names has the JSON text before the value of each column, such as {"id": or ,"name":.
 	names  [][]byte
 	values []row.Value
 	buf    []byte

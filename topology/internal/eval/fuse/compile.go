@@ -54,8 +54,8 @@ func funcOf(op verb.Operator) step.Func {
 func (r *Run) Add(op verb.Operator) bool { return r.add(op, funcOf(op)) }
 
 // add compiles apply, the function of op, as the next step. It reports whether it could. Nothing
-// can follow a step that prunes, and Pass cannot be the first step. A filter that is always true
-// gets no condition.
+// can follow a step that prunes, and Pass, a step that does nothing, cannot be the first step. A
+// filter that is always true gets no condition.
 func (r *Run) add(op verb.Operator, apply step.Func) (ok bool) {
 	if r.prunes {
 		return false
@@ -144,7 +144,7 @@ func (r *Run) rename(p *step.Project) bool {
 		return false
 	}
 	for i, value := range p.Values {
-		if p.Schema.Columns[i].Unread { // it copies a column that is always null
+		if p.Schema.Columns[i].Unread { // no later step reads the column, so it is always null
 			columns[i].value = r.builder.Constant(row.Value{})
 			continue
 		}
@@ -159,7 +159,7 @@ func (r *Run) rename(p *step.Project) bool {
 
 // column compiles one column of a map. A copied field stays unparsed where that is possible: a
 // member of the JSON value keeps its text, and an int column of an earlier map keeps its register,
-// which may be lazy. The result has no value if p cannot be compiled.
+// which may be lazy. The field value of the result is nil if p cannot be compiled.
 func (r *Run) column(p *expression.Program, t row.Type, in typed.Input) column {
 	if fast, ok := in.(fastpath.Frame); ok {
 		if x := fast.Verbatim(&r.builder, p, t); x != nil {
@@ -170,6 +170,8 @@ func (r *Run) column(p *expression.Program, t row.Type, in typed.Input) column {
 			return r.columns[i]
 		}
 	}
+	// Only the first step has the record loaded in its frame. So only there can an expression without
+	// instructions be evaluated in the ordinary way, which Frame.Compile falls back to.
 	if len(r.stages) == 0 {
 		return store(&r.builder, r.frame.Compile(&r.builder, p), t)
 	}
@@ -184,8 +186,8 @@ func (r *Run) rekey(key *typed.Register) bool {
 		return func() bool {
 			var err error
 			text := key.Value.Text()
-			// A string is its own key. The text of an int, or of a list that is known to be
-			// canonical, is used as it is. A null key takes the general path.
+			// A string, the JSON text of an int, and a list that is known to be canonical already
+			// have the bytes of the key. A null key takes the general path.
 			if key.Value.Kind() == row.IsInt && key.JSON != nil {
 				text = key.JSON
 			} else if key.Value.Kind() != row.IsString && !key.Canonical {
@@ -199,7 +201,8 @@ func (r *Run) rekey(key *typed.Register) bool {
 }
 
 // rekeyAndPrune compiles a key change that prunes. Only the first step qualifies, because its frame
-// has the scan of the value. The run ends there, because the general path needs the whole value.
+// has the scan of the value. No step may follow: if its instruction failed, the record would take
+// the general path from the start, which needs the value as it was before the pruning.
 func (r *Run) rekeyAndPrune(k *prune.KeyChange) bool {
 	if len(r.stages) > 0 || !r.rekey(r.compile(k.Rekey.Key, r.input(k.Rekey.Frame))) {
 		return false

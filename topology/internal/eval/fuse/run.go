@@ -15,7 +15,8 @@ import (
 // each step in order, and then Split and Finish if the batch is to be encoded.
 //
 // Step 0 takes the usual records through all steps. Each later call takes only the unusual records
-// through one step. Records are therefore rejected in the same order as without a Run.
+// through one step. Only unusual records can fail, so on_error gets the failed records in the same
+// order as without a Run: step by step.
 type Run struct {
 	builder typed.Builder
 	// These belong to step 0. first is its function on the general path, and validator, which may
@@ -45,7 +46,8 @@ type progress struct {
 	encode bool
 	// unusual has the indexes in the batch of the records that take the general path.
 	unusual []int
-	// kept counts the records that step 0 has left in the batch, and fused those that needed no operator.
+	// kept counts the records that step 0 has left in the batch, and fused those that have taken
+	// the fast path.
 	kept, fused int
 	// mixed is true if a record may belong to another subtask.
 	mixed bool
@@ -60,8 +62,10 @@ type stage struct {
 	dropped   int
 }
 
-// Begin starts a batch. encode may be true only if Encode has succeeded. A run without an encoder
-// always writes rows, which need parsed ints, so its typed columns stop being lazy.
+// Begin starts a batch. encode may be true only if Encode has succeeded. A lazy register may
+// hold an int as JSON text, which saves work only if JSON is written again. A run without an encoder
+// always writes rows, which need parsed ints, so Begin turns Lazy off for its columns, apart from
+// the unparsed ones.
 func (r *Run) Begin(b *record.Batch, encode bool) {
 	r.progress = progress{batch: b, encode: encode, unusual: r.unusual[:0]}
 	for i := range r.stages {
@@ -124,6 +128,8 @@ func (r *Run) Apply(b *record.Batch, in *record.Record) (keep bool, err error) {
 		r.source.Load(in)
 		if keep, ok = r.fast(in); !ok {
 			in.Key, in.Group = key, group
+			// r.first loads the same record again below. Its value is unchanged, so it need not be
+			// scanned a second time.
 			r.frame.KeepScan()
 		}
 	}
@@ -176,6 +182,7 @@ func (r *Run) fast(in *record.Record) (keep, ok bool) {
 			in.Value = value
 			return true, true
 		}
+		// The value is nil if a register needs a conversion, which only the slower encoder does.
 		value, err = r.row()
 	}
 	if err == nil {

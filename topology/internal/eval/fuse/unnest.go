@@ -28,7 +28,8 @@ type UnnestRun struct {
 	flatMap *step.FlatMap
 	// outer is true if an empty collection gives one row, whose position and element are null.
 	outer bool
-	// parent computes the collection and the carried columns, which loop holds.
+	// parent computes the collection and the carried columns. loop knows that the carried columns are
+	// the same for all elements, so that an instruction that depends only on them runs once.
 	parent                        typed.Block
 	loop                          typed.Loop
 	collection, position, element *typed.Register
@@ -79,7 +80,9 @@ func (r *UnnestRun) compileParent(u *typed.Unnest) bool {
 	for i, code := range u.Carried {
 		x, t := r.builder.Compile(code, r.frame), u.Columns[i].Type
 		if t == row.String {
-			storeAny(&r.builder, x) // it leaves invalid UTF-8 to the general path, which repairs it
+			// Only the check in this instruction is needed, not its result. It sends a string that is
+			// not valid UTF-8 to the general path, which repairs it.
+			storeAny(&r.builder, x)
 		}
 		c := store(&r.builder, x, t)
 		if c.value == nil {
@@ -98,9 +101,11 @@ func (r *UnnestRun) compileParent(u *typed.Unnest) bool {
 	return r.collection != nil
 }
 
-// Add makes op the next step, and reports whether it could. The run of Sets ends with the key
-// change. That key change is compiled without its pruning, because few rows are left after the
-// subtotals.
+// Add makes op the next step, and reports whether it could.
+//
+// For GROUPING SETS, no step can follow the key change before the window. That key change is
+// compiled without its pruning, which would save little: the run combines the rows of each group
+// into subtotals (subtotals.go), so few rows leave it.
 func (r *UnnestRun) Add(op verb.Operator) bool {
 	if r.sets == nil {
 		return r.Run.Add(op)
@@ -119,9 +124,9 @@ func (r *UnnestRun) Add(op verb.Operator) bool {
 	return true
 }
 
-// Part does the work of step 0 for the first records of the batch, until their results take about
-// the given bytes. It returns the remaining records; see topology.Parted. The caller calls it
-// between Begin and Step.
+// Part does the work of step 0 for the first records of the batch, until the size of their results
+// is about bytes. This bounds the memory for records with many elements. It returns the remaining
+// records; see topology.Parted. The caller calls it between Begin and Step.
 func (r *UnnestRun) Part(bytes int) (rest []record.Record, err error) {
 	rest, err = r.flatMap.ProcessPart(r.batch, bytes)
 	r.markUnusual(len(r.batch.Records))
@@ -131,7 +136,8 @@ func (r *UnnestRun) Part(bytes int) (rest []record.Record, err error) {
 	return rest, err
 }
 
-// Unnest returns the flat_map of an UNNEST as a run without further steps, or else as it is.
+// Unnest returns an operator that runs the flat_map of an UNNEST on the fast path, as a run without
+// further steps. It returns flatMap itself if that cannot be fused.
 func Unnest(flatMap *step.FlatMap) verb.Operator {
 	if run := StartUnnest(flatMap); run != nil {
 		return soleUnnest{flatMap, run}

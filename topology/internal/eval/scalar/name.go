@@ -24,7 +24,9 @@ func Name(t *Type) string {
 		return name + "(" + Name(t.Element) + ")"
 	case t.Kind == schema.Decimal && t.Precision > 0:
 		return fmt.Sprintf("decimal(%d,%d)", t.Precision, t.Scale)
-	case Storage(t) == row.String && t.Kind != schema.String && t.Scale > 3: // milliseconds are the default
+	// A time or a timestamp is stored as a string, and its scale is the number of digits after the
+	// seconds. The scale is shown only above the default of 3, as in timestamp(6).
+	case Storage(t) == row.String && t.Kind != schema.String && t.Scale > 3:
 		return fmt.Sprintf("%s(%d)", name, t.Scale)
 	default:
 		return name

@@ -11,20 +11,23 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// A time is stored as text. Texts of one form have the order of their times, and are equal only if
-// the times are. This file tracks whether all values of a type have one form.
+// A time is stored as text, in a form that depends on its type, such as 2026-01-02 or
+// 2026-01-02T00:00:00.000Z. Comparing two texts of one form gives the same result as comparing their
+// times. For texts of different forms it does not, so this file tracks whether all values of a type
+// have one form.
 
 // IsTime reports whether t is a timestamp or a date, or a string with times of several forms.
 func IsTime(t *Type) bool { return t != nil && (t.Mixed || layout(t) != "") }
 
-// layout returns the form of the texts of a time for time.Format, and "" for any other type.
+// layout returns the form of a date or timestamp type as a layout for time.Format, and "" for any
+// other type.
 func layout(t *Type) string {
 	const seconds = "2006-01-02T15:04:05."
 	switch {
 	case t == nil:
 	case t.Kind == schema.Date:
 		return time.DateOnly
-	case t.Zoned:
+	case t.Zoned: // a string that holds Debezium's ZonedTimestamp
 		return seconds + strings.Repeat("0", logical.ZonedScale) + "Z"
 	case t.Kind == schema.Timestamp:
 		return seconds + strings.Repeat("0", t.Scale) + "Z"

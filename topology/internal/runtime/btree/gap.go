@@ -9,9 +9,10 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
-// Gap is the place of a new entry in a tree. With it, one search serves both to choose an unused
-// key and to store the entry. A Gap is valid until its tree changes. Other trees may be used
-// meanwhile.
+// Gap is the place of a new entry in a tree. It is for a caller that makes keys unique with a
+// counter after a common prefix. FindGap returns the lowest key with that prefix, the caller
+// chooses a lower one, and Fill stores the entry without a second search. A Gap is valid until its
+// tree changes. Other trees may be used meanwhile.
 type Gap struct {
 	// leaf and parent are numbers of nodes, and depth is the level of the leaf.
 	leaf, parent uint64
@@ -80,7 +81,8 @@ func (t *Tree) descendToGap(p *page, g *Gap, prefix []byte) error {
 }
 
 // Fill stores an entry that belongs into g: its key begins with the prefix of FindGap, and is below
-// all stored keys that do. The tree of g must be selected.
+// all stored keys that do. If the caller has used another tree since FindGap, it must first return
+// to the tree of g with Select or SelectKey.
 func (t *Tree) Fill(g *Gap, e Entry) error {
 	if !g.known {
 		return t.Put(e)
@@ -100,8 +102,9 @@ func (t *Tree) Fill(g *Gap, e Entry) error {
 	if len(p.bytes)+len(t.buf) <= pageBytes {
 		return t.splice(&p, g.at, g.at, t.buf)
 	}
-	// The leaf is full. If it is the last one, the keys probably ascend. startLeaf also needs a
-	// parent for the new leaf, and a key with a whole head.
+	// The leaf is full. If it is the last one, the keys probably ascend, which is the case that
+	// startLeaf is for. startLeaf also needs a parent for the new leaf, and a key of at least
+	// headBytes.
 	if g.last && g.depth > 0 && len(e.Key) >= headBytes {
 		if done, err := t.startLeaf(&p, g, e.Key, t.buf); done || err != nil {
 			return err
@@ -176,9 +179,10 @@ func (t *Tree) linkLeaf(g *Gap, bound []byte) (id uint64, err error) {
 	return id, t.splice(&p, len(p.bytes), len(p.bytes), t.buf)
 }
 
-// storeGrowing stores a leaf, whose capacity is at least pageBytes. If the page has room for
-// another entry of entryBytes, the table reserves the whole page: it keeps the memory of a value
-// that shrinks.
+// storeGrowing stores a leaf that is expected to grow. The capacity of leaf must be at least
+// pageBytes. If the page has room for another entry of entryBytes, it stores a value of the full
+// page size, and then cuts that to the length of the leaf. The table keeps the memory of a value
+// that shrinks, so later entries can be spliced in without a new allocation.
 func (t *Tree) storeGrowing(id uint64, leaf []byte, entryBytes int) error {
 	key := t.keyOf(id)
 	if t.splicer == nil || len(leaf)+entryBytes > pageBytes {

@@ -30,15 +30,16 @@ type Folder interface {
 }
 
 const (
-	// minRepeats is the number of records from which a partial result is cheaper than they are.
+	// minRepeats is the smallest group that is folded. Fewer records are cheaper to send as they
+	// are.
 	minRepeats = 4
 	// maxRecords bounds the records that are indexed together.
 	maxRecords = 4096
 	// maxBytes bounds the partial results of one batch. The record that reaches it is the last one
 	// to be folded.
 	maxBytes = 1 << 20
-	// A batch that shrinks by less than 1/minSaving doubles the number of batches that then pass
-	// unexamined, up to maxPause.
+	// If a batch shrinks by less than 1/minSaving, the next batches pass unexamined. Their number
+	// doubles with each such batch in a row, up to maxPause.
 	minSaving, maxPause = 16, 64
 )
 
@@ -57,7 +58,8 @@ type Operator struct {
 	pause, skip int
 }
 
-// New returns a combiner. validator is the one that the aggregate has, and may be nil.
+// New returns a combiner. validator is the aggregate's check for valid JSON, and may be nil. The
+// combiner must apply it, because the aggregate never sees the records that are folded.
 func New(folder Folder, validator *step.Validator) *Operator {
 	return &Operator{folder: folder, validator: validator, index: newIndex()}
 }
@@ -103,8 +105,9 @@ func (o *Operator) Process(b *record.Batch) error {
 // cannot be read stays as it is.
 //
 // Folding stops once the batch has maxBytes of partial results. It also stops at a record of
-// another source, because a restore drops the in-flight records of a source that is gone. The
-// remaining records of the group then follow the partial result.
+// another source. A restore drops the in-flight records of a source that an edit has removed, and
+// it could not take those out of a partial result that mixes sources. The remaining records of the
+// group then follow the partial result.
 func (o *Operator) fold(b *record.Batch, records []record.Record, first int32) (err error) {
 	var last *record.Record
 	for i, size := first, 0; i != none && size < o.room; i = o.index.next[i] {

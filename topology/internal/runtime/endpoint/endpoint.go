@@ -64,6 +64,8 @@ func Parse(c *verb.Compiler, section verb.Arg) service.Endpoint {
 	e.Headers = parseHeaders(c, section.Get("headers"), seen)
 	e.HeaderFiles = parseHeaders(c, section.Get("header_files"), seen)
 	e.TLS = parseTLS(c, section.Get("tls"), e.URL)
+	// Watched makes the endpoint use the last good content of a header or TLS file while that file is
+	// missing or invalid.
 	return e.Watched()
 }
 

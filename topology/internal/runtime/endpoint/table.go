@@ -20,8 +20,9 @@ func TableProperties() []verb.Property {
 		{Name: "local_times", Form: verb.Strings,
 			Doc: "The columns that are read as clock times in the URL's zone. Other times become UTC."},
 	})
-	// The first property is url. It is optional here, because a trial run and a plan leave out a
-	// URL whose environment variable is not set. Package config requires it where it is needed.
+	// The first property is url. It is optional here, because a trial run (such as weir dev) and weir
+	// plan leave out a URL whose environment variable is not set. Package config requires it where it
+	// is needed.
 	inPostgres[0].Required, inMySQL[0].Required = false, false
 
 	return []verb.Property{

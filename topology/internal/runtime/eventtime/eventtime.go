@@ -42,7 +42,8 @@ type Assigner struct {
 	Tolerance time.Duration
 	Notices   *notice.Counters
 	// DatesDeletes makes a tombstone without an event time due at its Kafka timestamp; see
-	// stampDelete.
+	// stampDelete. It is set for a table that a temporal join or a window reads, for which it
+	// matters when a row was deleted.
 	DatesDeletes bool
 	// KeepsInvalid passes a record without a valid time on, instead of rejecting it. The Assigner
 	// then does not check Ahead, and leaves times in the future to Stamp.
@@ -57,8 +58,9 @@ type Assigner struct {
 var (
 	errNoTimestamp = errors.New("the record has no Kafka timestamp; set time.from to a field that has the event time")
 	errNull        = errors.New("the event time is missing")
-	// errBefore1970 applies only with KeepsInvalid. Steps that also read records without event time
-	// refuse a negative time, as Kafka does.
+	// errBefore1970 applies only with KeepsInvalid. The record may then reach steps that also take
+	// records without event time. Those steps refuse a negative time, as Kafka does, so such a time
+	// is replaced like an invalid one.
 	errBefore1970 = errors.New("the event time is before 1970")
 )
 
@@ -110,8 +112,9 @@ func (a *Assigner) stampInvalid(r *record.Record, cause error) {
 // stampDelete handles a tombstone from which no event time can be read. Its Kafka timestamp comes
 // from another clock than the event times, so it must not move the watermark.
 //
-// With DatesDeletes, the tombstone becomes due at that timestamp, but only if that is later than it
-// would be due anyway. It thus never gets before the earlier records of its partition.
+// Such a tombstone is normally due at the greatest event time of its partition. With DatesDeletes,
+// it becomes due at its Kafka timestamp, but only if that is later. It is thus never sorted before
+// the earlier records of its partition.
 func (a *Assigner) stampDelete(r *record.Record) {
 	own := r.Timestamp
 	a.Stamp(r, false)
@@ -122,7 +125,9 @@ func (a *Assigner) stampDelete(r *record.Record) {
 	if !a.DatesDeletes || due == record.Beginning || own <= max(due, 0) {
 		return
 	}
-	if own-a.Ahead.Milliseconds() > a.Now().UnixMilli() { // a wrong clock must not keep the row forever
+	// A timestamp more than Ahead in the future comes from a wrong clock. Waiting for it could keep
+	// the deleted row in the table indefinitely.
+	if own-a.Ahead.Milliseconds() > a.Now().UnixMilli() {
 		return
 	}
 

@@ -17,8 +17,9 @@
 //     records and timers of each key by time, so the sale of 10:01 comes first in every run.
 //   - Any other operator passes each to its handler on arrival. It queues a record only in special
 //     cases, as while the table of a lookup is loading. Such a record is held (held.go).
-//   - An operator with a TTL takes live records on arrival too. But it sorts a backlog, because a
-//     record that comes hours early would find its key expired (backlog.go).
+//   - An operator with a TTL takes live records on arrival too. But it sorts a backlog, where a
+//     record can be read before earlier ones of other partitions. It could then find its key
+//     expired, although those records would have renewed the key (backlog.go).
 //
 // The third kind follows the front, which travels with the watermark and tells how far Kafka has
 // been read. Package sourceclock, in task/internal, explains it with an example.
@@ -27,8 +28,8 @@
 //
 //	due time  The time by which a record is sorted. It is the event time, or later if the record was
 //	          behind the watermark of its partition.
-//	origin    The tie-breaker between equal due times: source, partition and offset at first. A
-//	          result has an origin that names its cause (origin.go).
+//	origin    The tie-breaker between equal due times. For an input record it is the source, partition
+//	          and offset. A result has an origin that names its cause (origin.go).
 //	stamp     A due time and an origin, attached to a record.
 //	place     The time under which a record of a backlog is queued. It can be after the due time, as
 //	          when the record must follow an earlier one of its key.
@@ -57,8 +58,8 @@
 //
 //   - Read: Kafka had no unread record before this time.
 //   - Settled: as Read, and no active producer is expected to write such a record either.
-//   - Released: records before this time wait no longer, even if it is not settled.
-//   - Greatest: the greatest time of any record, apart from those of a fast clock.
+//   - Released: records before this time wait no longer, even if a slow producer keeps Settled lower.
+//   - Greatest: the greatest time of any record, apart from those of a producer whose clock is fast.
 //   - Current: when, by the wall clock, no partition had a backlog. It is record.NoTime during one.
 //   - Written: the Kafka timestamp that the slowest partition has reached.
 //

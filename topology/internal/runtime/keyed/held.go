@@ -10,15 +10,17 @@ import (
 // An operator that does not sort by time normally handles each record as it arrives. But sometimes
 // it must hold records back, and handle them later in their order of arrival:
 //
-//   - A lookup gets an order while its table of shops is still loading.
+//   - A lookup gets a sale while its table of shops is still loading.
 //   - One record has more results than fit into one part, and the next records must not overtake
 //     it.
 //   - An edit has set order: arrival, and the state still has records that were waiting to be
 //     sorted.
 //
 // Held records use the same queue as timers, which sorts its items by time, key and a byte string
-// called the order. They get the earliest time, record.Beginning, so that they leave first. Their
-// order has a sequence number, followed by the origin if the record has one of its own.
+// called the order. They get the earliest time, record.Beginning, so that they leave first. Every
+// order begins with a byte called the class, which tells records from timers (stored.go). For a held
+// record, a sequence number and the origin follow if it has an origin of its own. The method buffer
+// ends the order of every record with one more sequence number, to make it unique.
 //
 // Items with the same time leave key by key. While a table is loading (Options.Holds), the records
 // of different keys must keep their order too, so the sequence number is added to their time as
@@ -33,9 +35,9 @@ func (o *Operator) afterHeld() int64 {
 	return record.Beginning + 1
 }
 
-// holds reports whether r must wait. With Options.Holds, a selected record waits while the table is
-// loading, and after that while earlier records are still held. With Options.Arrival, every record
-// waits while others are held.
+// holds reports whether r must wait. A record for which Options.Holds returns true waits while the
+// table is loading, and after that while earlier records are still held. With Options.Arrival, every
+// record waits while others are held.
 func (o *Operator) holds(r *record.Record) bool {
 	if o.opts.Holds != nil {
 		return (o.watermark.Loading || o.holding()) && o.opts.Holds(r)
@@ -50,13 +52,14 @@ func (o *Operator) holding() bool { return !o.queue.Ready() || o.queue.Next() < 
 // hold queues the record of the call behind the other held records of its key.
 func (o *Operator) hold(r *record.Record) error {
 	at := record.Beginning
+	// planted.Is is false except in test builds that contain a bug on purpose.
 	if o.opts.Holds != nil && !planted.Is(planted.ReleaseByKey) {
 		at += int64(o.queue.Sequence())
 	}
 	return o.buffer(r, at, o.arrivalOrder(r))
 }
 
-// arrivalOrder returns the order of a held record, without its last sequence number.
+// arrivalOrder returns the order of a held record, without the sequence number that buffer appends.
 func (o *Operator) arrivalOrder(r *record.Record) []byte {
 	order := append(o.order[:0], recordClass)
 	if r.Stamp != nil && r.Stamp.Origin != "" {
@@ -65,8 +68,8 @@ func (o *Operator) arrivalOrder(r *record.Record) []byte {
 	return order
 }
 
-// isRecord reports whether an order is that of a record. The length tells it from firstOrder, which
-// has the same class.
+// isRecord reports whether an order is that of a record. A timer that precedes the records of its
+// time has the same class (firstOrder), but its order is only that one byte.
 func isRecord(order []byte) bool { return len(order) > sequenceSize && order[0] == recordClass }
 
 // hasArrivalOrder reports whether the order of a record has a sequence number after its class, as
@@ -85,8 +88,8 @@ func (o *Operator) renumbered(order []byte) []byte {
 	return o.order
 }
 
-// restoreHeldOrigin gives o.stored the origin in the order of its item. The order lacks its
-// last sequence number.
+// restoreHeldOrigin sets the origin of o.stored, a held record that has left the queue, from its
+// order. The caller has removed the sequence number that buffer appended to that order.
 func (o *Operator) restoreHeldOrigin(order []byte) {
 	if len(order) > 1+sequenceSize {
 		o.stored.Stamp = o.stamps.New(o.stored.Due(), order[1+sequenceSize:])
@@ -107,13 +110,14 @@ func (o *Operator) releaseBuffered() (err error) {
 }
 
 // InOrder reports whether every later record of the key is due at c.Time or later. Only an Ordered
-// operator can promise that. The result is also false until c.Time is beyond Call.Renewed, because
-// up to that time a record may wait at a place after its due time.
+// operator can promise that. A record can also be queued at a place after its due time, and
+// Call.Renewed is the latest such place in the key group. So the result is false until c.Time is
+// beyond that.
 func (c *Call) InOrder() bool { return c.inOrder && c.Time > c.Renewed() }
 
-// WasSorted is for a source that has no event time now. It reports whether the record was queued
-// before an edit, while the source still had event time. Only then does a record leave the queue
-// with an origin.
+// WasSorted reports whether the record was queued for sorting before an edit removed the event time
+// of its source. Call it only if the source has no event time now. Its new records then have no
+// origin, so a record that leaves the queue with one must be from before the edit.
 func (c *Call) WasSorted() bool {
 	return c.cause == &c.op.stored && c.cause.Stamp != nil && c.cause.Stamp.Origin != ""
 }

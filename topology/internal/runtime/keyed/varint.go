@@ -48,7 +48,8 @@ func varint(b []byte) (n int64, size int) {
 	return int64(v>>1) ^ -int64(v&1), bits.TrailingZeros64(ends)>>3 + 1
 }
 
-// putVarints writes the numbers of a stored record, and returns their size. b has room for any numbers.
+// putVarints writes the six numbers of a stored record, such as its times (see appendRecordHead in
+// stored.go), and returns their size. b must have binary.MaxVarintLen64 bytes for each number.
 func putVarints(b []byte, numbers *[6]int64) (size int) {
 	for _, n := range numbers {
 		// A number from 0 to 63 takes one byte, which is twice the number.

@@ -12,8 +12,12 @@ import (
 // cheaper, this file caches merged cells for runs of 8, 64, 512 and more consecutive panes of a
 // key. Such a run is a block, and a window is then made of a few blocks. spec.go explains panes and
 // cells.
+//
+// The tree of a key is the B+ tree in the state that has its sealed panes. Pane.Last is the number
+// of the last window in which a pane counts.
 
 // CellMerger is a Contents whose Merge accepts one cell for several sealed panes of a key.
+// newBlockCache tests for it. Other contents get no blocks, so their panes are merged one by one.
 type CellMerger interface {
 	// MergeCells adds src to dst, which it may overwrite. The caller owns the result.
 	MergeCells(dst, src []byte) ([]byte, error)
@@ -29,7 +33,8 @@ const (
 	leastBlockBytes, mostBlockBytes = 1 << 20, 64 << 20
 	// keyOverhead and blockOverhead estimate the memory besides the cells.
 	keyOverhead, blockOverhead = 128, 64
-	// pauseScans is the number of long scans for which no key gets blocks once the memory has run out.
+	// pauseScans is how many times build declines to give a key blocks after the cache has exceeded
+	// its limit.
 	pauseScans = 64
 )
 
@@ -110,8 +115,9 @@ func (b *blockCache) build(key []byte, tree *btree.Tree, window int64, panes int
 }
 
 // add merges a pane that enters the tree of a key into its block on each level. last is its
-// Pane.Last. Blocks that begin at or before the last closed window are left out, because they lose
-// panes. If the cache exceeds its limit, the key loses all its blocks.
+// Pane.Last. Blocks that begin at or before the last closed window are left out: their panes end
+// one by one as windows close, and a pane cannot be taken out of a merged cell. If the cache exceeds
+// its limit, the key loses all its blocks.
 func (b *blockCache) add(key []byte, last int64, cell []byte) (err error) {
 	k := b.byKey[string(key)]
 	if k == nil {

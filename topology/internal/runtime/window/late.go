@@ -6,13 +6,13 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/eventtime"
 )
 
-// lateError explains why a record is late. With on_late: drop its text is never made.
+// lateError explains why a record is late. It holds only numbers, and Error formats them on demand,
+// so that on_late: drop does not pay for the text.
 type lateError struct {
 	time, watermark int64
 	// start and end are those of the first window that the record has missed.
 	start, end int64
-	// missed counts the record's closed windows, and the field of counts all its windows. Both are
-	// 0 for sessions.
+	// The record belongs to "of" windows, and "missed" of them have closed. Both are 0 for sessions.
 	missed, of int64
 }
 

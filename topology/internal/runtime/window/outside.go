@@ -7,13 +7,17 @@ import (
 )
 
 // A hopping window keeps the panes of a key together in one entry, its pack; see pack.go. A pane
-// can also be stored in an entry of its own. The header of the pack must cover such panes, so a
-// conversion of stored state uses this file to make a pack for a key that has none.
+// can also be stored outside the pack: in cellsTable while it still gets records, and afterwards in
+// the key's B+ tree in sealedTable. The operator looks for such panes only if the header of the pack
+// says that there are some. So a conversion of stored state uses this file to make a pack for a key
+// that has none.
+//
+// Windows are numbered. Pane.First and Pane.Last are the first and the last window of a pane.
 
 // Outside describes panes of one key of a hopping window that are not in the pack of that key.
 type Outside struct {
 	Group record.KeyGroup
-	// Key is that of the pack.
+	// Key is the state key under which the pack is stored.
 	Key []byte
 	// CellsUntil is the greatest Pane.First of the panes that still get records, and TreeUntil is the
 	// greatest Pane.Last of all panes. They go into the header of the pack, and tell the operator up to

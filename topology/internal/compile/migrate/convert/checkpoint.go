@@ -19,7 +19,7 @@ import (
 // each stored step has entries of its own in the checkpoint, in today's layout. That is untrue in
 // four cases:
 //
-//	a borrowed table  its rows are in the lists of its top
+//	a borrowed table  its rows are in the state of its top
 //	an omitted table  the old pipeline had no such table, but its rows follow from an aggregate
 //	a join of a star  its rows are in the table of the last join
 //	a converted step  an earlier release has stored it in another layout, or under another name
@@ -29,14 +29,13 @@ import (
 //
 // A borrowed table belongs to a top, such as the three largest orders of each shop. The top stores
 // those rows anyway, so the table does not store them again. An omitted table is, for example, the
-// current totals of a sum that nobody has read as a table so far.
+// current totals of a sum that nobody has read as a table so far. A star is several foreign-key
+// joins that store the rows of their common left table once.
 //
 // Each function takes the transition t of one step: the decision on which stored state it gets.
 // t.From names the stored step, and t.Empty discards its entries. t.Source() is t.From too, unless
-// an equal step has run in its place. t.Checkpoint lists the omitted tables, and its Conversion
-// reads the converted steps.
-//
-// ../../doc.go defines "top".
+// the old job ran two equal steps as one, and stored their entries under the other one's name.
+// t.Checkpoint lists the omitted tables, and its Conversion reads the converted steps.
 
 // Rewrites reports whether the stored entries of t must pass through a Converter even if the number
 // of key groups stays the same.
@@ -46,7 +45,8 @@ func Rewrites(t *decision.Transition) bool {
 }
 
 // Restores reports whether the checkpoint has any entries that the step must read: its own, those
-// of a step whose waiting records it takes over or checks, or those of a sink's former table. holds
+// of a step whose waiting records it takes over or checks, or those of the table that wrote a sink's
+// topic before the edit, whose keys may need tombstones (action.InheritKeys). The function holds
 // tells whether a stored step has entries.
 func Restores(t *decision.Transition, holds func(step string) bool) bool {
 	has := func(step string) bool { return slices.ContainsFunc(holders(t, step), holds) }
@@ -92,11 +92,11 @@ func copiesBorrowed(t *decision.Transition, step string) bool {
 }
 
 // unfoldedStar returns the star that the restore of t must take apart to get the entries of a step,
-// or nil. A star is several foreign-key joins that store the rows of their common left table once.
+// or nil.
 //
 // The step of t itself needs no such conversion in two cases. It may stay a part of the star
-// (KeepStar). Or it is a table that a backfill computes again (MarkKeys), which keeps only the keys
-// that sinks may have. Its own entries already have those keys.
+// (KeepStar). Or it is a table that a backfill computes again (MarkKeys), which drops its rows and
+// keeps only the keys that sinks may have written. Its own entries already have those keys.
 func unfoldedStar(t *decision.Transition, step string) *star.Layout {
 	if step == t.From && (action.Has[action.KeepStar](t.Actions) || t.Marking() == stage.MarkKeys) {
 		return nil
@@ -104,10 +104,12 @@ func unfoldedStar(t *decision.Transition, step string) *star.Layout {
 	return blueprint.StarOf(t.Checkpoint.Plan, step)
 }
 
-// asCompared returns a Walk over the stored steps as the comparison has seen them, including the
-// four cases above. If t has the action AddListTimers, it also adds those timers to the entries of
-// a top. files visits the entries that the checkpoint really has. c.from is the checkpoint's number
-// of key groups, and c.taken is its time.
+// asCompared returns a Walk that gives each stored step the entries that the migration rules assume,
+// also in the four cases at the top of this file. With the action AddListTimers, as when a top gains
+// a TTL, it also adds the timers that make the keys of that top expire.
+//
+// files visits the entries that the checkpoint really has. c.from is the checkpoint's number of key
+// groups, and c.taken is its time.
 func asCompared(t *decision.Transition, c *Converter, files Walk) Walk {
 	plan, conversion := t.Checkpoint.Plan, t.Checkpoint.Conversion
 	walk := withOmitted(t.Checkpoint.Omitted, c, files)
@@ -135,7 +137,8 @@ func asCompared(t *decision.Transition, c *Converter, files Walk) Walk {
 
 // withOmitted returns a Walk that also has the omitted tables. table.Owner is the transition of the
 // operator, such as total for total.rows. Its entries are converted first, and CurrentRows then
-// makes the row of each key. SettledRows keeps only the rows, without versions and marks of a scan.
+// makes the row of each key. SettledRows drops all but the plain rows, such as the marks that tell
+// which rows a backfill has yet to scan.
 func withOmitted(all decision.OmittedTables, c *Converter, walk Walk) Walk {
 	return func(step string, visit func(verb.Entry) error) error {
 		table := all[step]

@@ -51,8 +51,7 @@ type Converter struct {
 
 // New returns the converter for the step of t, whose actions set up the three stations. from and to
 // are the stored and the new number of key groups. stored is the time of the checkpoint, and now is
-// the current time. The Initial values of a migration are for new tables that have one entry in
-// each key group.
+// the current time.
 func New(t *decision.Transition, from, to int, stored, now time.Time) *Converter {
 	c := &Converter{
 		from: from, to: to, taken: stored, tables: action.Get[action.Regroup](t.Actions).Tables,
@@ -60,6 +59,7 @@ func New(t *decision.Transition, from, to int, stored, now time.Time) *Converter
 	}
 	if start := action.Get[action.Migrate](t.Actions).Start; start != nil {
 		c.migration = start(stored, now)
+		// Initial has the first value of each new table that has one entry in every key group.
 		maps.Copy(c.shared, c.migration.Initial)
 	}
 	c.migration = withWaitingRecords(t.Waiting(), c.migration)
@@ -87,7 +87,8 @@ func (c *Converter) Convert(e verb.Entry, emit func(verb.Entry) error) error {
 	return c.convert(e, c.marking(emit))
 }
 
-// marking returns emit with the marker in front.
+// marking returns a function that passes each entry through c.marker, if there is one, and then to
+// emit.
 func (c *Converter) marking(emit func(verb.Entry) error) func(verb.Entry) error {
 	if c.marker == nil {
 		return emit

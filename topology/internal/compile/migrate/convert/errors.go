@@ -10,10 +10,10 @@ import (
 // Some edits are fine for most checkpoints, and fail for one that was taken at a bad moment, such
 // as while a window was closing. Only the restore finds that out. PrematureError and backlogError
 // tell the user how to get a better checkpoint. For a SQL job, package scriptnames calls Worded to
-// replace the generated name of a step by the words of the script. In the name OperatorDecides, the
-// operator is a person: the job needs an administrator.
+// replace the generated name of a step by the words of the script.
 //
-// ../../doc.go defines "backlog".
+// In the name OperatorDecides, the operator is a person: the job needs an administrator.
+// failure.NeedsIntervention tests for that method, and the weir command then exits with status 3.
 
 // RegroupError means that the key group of an entry cannot be determined.
 type RegroupError struct{ cause error }
@@ -75,11 +75,14 @@ func (e PrematureError) Worded(words scriptnames.StepWords) error {
 // OperatorDecides marks an error that a restart would repeat.
 func (PrematureError) OperatorDecides() bool { return true }
 
-// NeedsGracefulStop marks a refusal that the last checkpoint of a graceful stop avoids.
+// NeedsGracefulStop marks a refusal that the last checkpoint of a graceful stop avoids. Package
+// stored tests for this method when it checks an edit against a checkpoint in advance. It then
+// reports that the job must first be stopped gracefully, instead of reporting the edit as refused.
 func (PrematureError) NeedsGracefulStop() {}
 
-// backlogError means that an edit needs a checkpoint in which no record waits for a TTL. A graceful
-// stop alone does not give one.
+// backlogError means that an edit needs a checkpoint in which no record is queued. A step with a TTL
+// queues the records of a backlog to sort them. A graceful stop alone does not empty that queue: the
+// job must catch up first.
 type backlogError struct {
 	// step has the waiting records, and obstacle tells why they cannot continue. words has the
 	// script's names for step.

@@ -15,6 +15,9 @@ import (
 // three cases. If the records stay in their step, they get the new columns in place. If their stage
 // is removed, they move to the queue of the next step. If they do not fit, as when they lack a
 // column that is now read, the first one fails the restore. An empty queue always passes.
+//
+// A waiting record may have a mark, which is a header that lists the accumulators that must skip
+// it. For example, a SUM(tip) that an edit adds must skip an older record, which has no column tip.
 
 // withWaitingRecords returns m with the conversion of the records that stay in their queue. It
 // returns m unchanged if w is nil, if the records need neither new columns nor marks (Rewrites), or
@@ -23,25 +26,25 @@ func withWaitingRecords(w *action.WaitingRecords, m verb.Migration) verb.Migrati
 	if w == nil || !w.Rewrites() || w.Moves {
 		return m
 	}
-	if m.Value == nil {
+	if m.Value == nil { // Chain needs a Value, so use one that keeps each entry as it is
 		m.Value = func(e verb.Entry) ([]byte, bool, error) { return e.Value, true, nil }
 	}
 	return migration.Chain(rewriterOf(w).Migration(nil), m)
 }
 
-// rewriterOf returns rewrite as a keyed.Rewrite, which can apply it to the records of a stored
-// queue.
+// rewriterOf wraps the function rewrite in a keyed.Rewrite, whose methods apply it to the records
+// of a stored queue.
 func rewriterOf(w *action.WaitingRecords) keyed.Rewrite {
 	return func(r *record.Record) ([]byte, error) { return rewrite(w, r) }
 }
 
-// rewrite returns the value of r with the new columns, and updates its mark. The mark is a header
-// that lists the accumulators which must skip r, as an added SUM(tip) must skip a record without
-// tip. With w.Precede, this edit marks each record.
+// rewrite returns the value of r with the new columns, and updates its mark. With w.Precede, this
+// edit marks each record.
 //
 // A mark from an earlier edit is translated to the new positions of the accumulators. Such a record
-// still has the values of an older pipeline. So it is refused if a call that this edit changes
-// (w.Edited) would read it.
+// still has the values of an older pipeline. If this edit changes the argument of an accumulator
+// (w.Edited), as from sum(a) to sum(b), the record may lack b. So the restore fails unless the mark
+// makes all those accumulators skip the record.
 func rewrite(w *action.WaitingRecords, r *record.Record) ([]byte, error) {
 	// Accumulators has the stored position of each new accumulator. With RefusesMarked, no marked
 	// record can continue. CutSkipped removes the mark, and returns nil if r has none.
@@ -65,9 +68,9 @@ func rewrite(w *action.WaitingRecords, r *record.Record) ([]byte, error) {
 	return value, nil
 }
 
-// convertWaiting handles the last two cases above. With w.Obstacle, it fails if a record waits.
-// With w.Moves, it converts the records and merges them into the queue of the new step. w may be
-// nil.
+// convertWaiting handles the records that cannot stay in their queue. With w.Obstacle, they do not
+// fit the new pipeline, and it fails if there is one. With w.Moves, it converts the records and
+// merges them into the queue of the new step. w may be nil.
 func convertWaiting(w *action.WaitingRecords, c *Converter, walk Walk, emit func(verb.Entry) error) error {
 	switch {
 	case w != nil && w.Obstacle != "":

@@ -18,9 +18,10 @@ import (
 type windowed interface{ HasWindows() bool }
 
 // Cutoffs returns the cutoffs of the operators with windows. One that continues with its state
-// keeps the stored cutoff. So do stored windows over a table that a backfill fills again, which
-// have the action Migrate. The other operators derive theirs from ofSource, which is called at most
-// once for each source. An operator with complete input has no entry.
+// keeps the stored cutoff. So does an operator with windows over a table, if a backfill computes it
+// again from its migrated state (action.TableWindow with action.Migrate). The other operators derive
+// theirs from ofSource, which is called at most once for each source. An operator with complete
+// input has no entry.
 func Cutoffs(g *dag.Graph, transitions decision.List, ofSource func(name string) cutoff.Cutoff) cutoff.ByOperator {
 	stored := cutoff.ByOperator{}
 	for _, t := range transitions {

@@ -8,9 +8,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
 )
 
-// If an edit adds the unread column note, stored rows get null there. A later edit that reads note
-// needs the user's consent, so each checkpoint lists such columns. recompute/nulls.go finds them,
-// and this file collects them for the new plan.
+// Suppose that an edit adds a column "note" that nothing reads yet. The stored rows get null there.
+// A later edit that reads the column would see those nulls, and needs the user's consent. So each
+// checkpoint lists such columns. recompute/nulls.go finds them, and this file collects them for the
+// new plan.
 
 // LackingAfter returns, by step, the columns that are null in old rows after the transitions in
 // list. A top without a stage Rows may have such nulls in rows that it never emits again
@@ -18,7 +19,8 @@ import (
 // an edit that adds the stage would show the nulls.
 //
 // holds reports whether a stored step may have entries. The result is nil if all steps that lack a
-// column are empty. One empty step is not enough, because old rows can still move on to it.
+// column are empty. If only some are, those stay in the result too, because old rows can still move
+// to them from the other steps.
 func LackingAfter(list decision.List, holds func(step string) bool) blueprint.Lacking {
 	lacking, held := blueprint.Lacking{}, false
 	for i := range list {

@@ -51,7 +51,8 @@ func chooseShortcuts(p *physical.Plan, list decision.List, mayStart bool) {
 			empty = startsEmpty(list, s.Star)
 		}
 		starts := mayStart && !s.Off && empty && HoldingLookup(list, s) == nil && !hindersBypass(list, s) && taken.Allow(s)
-		// Force is true if a join upstream drops fields, so that the rows here lack them in any case.
+		// Force is true if a shortcut of a join upstream drops fields. The rows here then lack those
+		// fields in any case, and s must be taken so that the checkpoints record that.
 		if starts || slices.Contains(stored, s.ID()) || taken.Force(s) {
 			taken = append(taken, s)
 		}
@@ -65,6 +66,7 @@ func KeepStars(p *physical.Plan, list decision.List) {
 	var kept dag.Shortcuts
 	for i := range list {
 		if t := &list[i]; action.Has[action.KeepStar](t.Actions) {
+			// A star has several steps. It is added once, for the one that the shortcut names.
 			if s := p.KeyRules().Graph.Shortcuts.StarOf(t.To); s != nil && s.Operator == t.To {
 				kept = append(kept, s)
 			}
@@ -108,9 +110,10 @@ func hindersBypass(list decision.List, s *dag.Shortcut) bool {
 }
 
 // PairsAnew reports whether a join can start with the shortcut s although it has state. That
-// requires that s only changes how the join finds its matches, and that the restore makes the join
-// match its rows again anyway. The restore does so if it scans the join's table, compares the
-// stored rows again, or gives new keys to the records of a lookup.
+// requires that s only changes how the join finds its matches (s.Pairing), and that the restore makes
+// the join match its rows again anyway. The restore does so if a backfill replaces the join's table
+// (KeepStream), if an edit such as one of WHERE needs new matches (RevisePairs), or if the records
+// of a lookup get new keys (Reenter).
 func PairsAnew(list decision.List, s *dag.Shortcut) bool {
 	t := list.Continued(s.Operator)
 	if s.Pairing == nil || t == nil {

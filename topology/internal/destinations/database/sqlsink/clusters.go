@@ -57,8 +57,9 @@ func (s *Sink) recordCluster(ctx context.Context, c *conn, t *table, topic recor
 	return false, nil
 }
 
-// ofTopic selects the offsets of the topics called $3 in all clusters. Those of the first cluster
-// are stored under TOPIC, and the others under TOPIC@TOPIC_ID. No name in Kafka has an @.
+// ofTopic returns the WHERE clause for the offsets of the topics called $3 in all clusters. Those of
+// the first cluster to write the table are stored under TOPIC, and the others under TOPIC@TOPIC_ID.
+// No name in Kafka has an @.
 func (o offsets) ofTopic() string {
 	return o.ofTable() + " AND " + o.conn.dialect().topicName + " = $3" + withoutParked
 }
@@ -72,12 +73,14 @@ func (o offsets) knownTopic(ctx context.Context, p record.Position) (string, err
 	return rows[0][0], nil
 }
 
-// chooseTopic returns the name under which to store the offsets of a topic whose ID the table has
-// not seen. If it returns a name that has offsets already, the caller of Resume sees their old
+// chooseTopic returns the name under which to store the offsets of a topic whose ID is not in
+// weir_offsets. If it returns a name that has offsets already, the caller of Resume sees their old
 // topic ID, and reports a recreated topic.
 //
 // An earlier topic of the same name is the job's own if it has the same cluster and the same
-// ledger, which is the job's commit-log topic. Any other needs several_clusters or --accept-loss.
+// ledger, which is the job's commit-log topic. The cluster ID alone is not enough, because clusters
+// that start from one image can share it. If the earlier topic is not the job's own, chooseTopic
+// fails unless several_clusters or --accept-loss is given.
 func (s *Sink) chooseTopic(ctx context.Context, o offsets, p record.Position) (string, error) {
 	rows, err := o.query(ctx, `SELECT topic, cluster_id, (cluster_id, ledger_id) = ($4, $5) AS own
 		FROM `+o.name()+" JOIN "+clustersName(o.of).String()+

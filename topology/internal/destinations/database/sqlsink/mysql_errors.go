@@ -24,7 +24,8 @@ const (
 	myDuplicateColumn = 1060
 	myDuplicateEntry  = 1062
 	myDeadlock        = 1213
-	// myGuardFailed is the error of an overflow in an expression; see keyGuard.
+	// myGuardFailed is the error of an overflow in an expression. An upsert raises it on purpose if
+	// it would overwrite the row of another key; see keyGuard in mysql_keys.go.
 	myGuardFailed     = 1690
 	myNoPartition     = 1526
 	myStatementBinlog = 1665
@@ -32,8 +33,9 @@ const (
 	mariaTimeout      = 1969
 )
 
-// myReferenceErrors are those of a missing parent and of a remaining child. The server uses the last two
-// for a user who may not see the other table.
+// myReferenceErrors are the foreign key violations: a row's parent is missing, or a parent that is
+// deleted or updated still has a child. The server uses the last two numbers for a user who may not
+// see the other table.
 var myReferenceErrors = []uint16{1451, 1452, 1216, 1217}
 
 // myRowStates has the SQLSTATE classes of bad data, of constraints and of a trigger's SIGNAL.
@@ -146,7 +148,8 @@ func classifyMySQL(err error) failure {
 	return otherFailure
 }
 
-// blame implements batchWriter. It only adds advice if the table has no partition for a row.
+// blame implements batchWriter, where it prepares the error of a transaction for dialect.classify.
+// In MySQL it only adds advice, if a partitioned table has no partition for a row.
 func (*mySession) blame(_ context.Context, _ *table, err error) error {
 	if mydial.Number(err) == myNoPartition {
 		return fmt.Errorf("%w: %w", errNoPartition, err)

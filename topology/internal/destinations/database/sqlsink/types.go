@@ -35,32 +35,34 @@ type columnType struct {
 	// declared is the type as the catalog shows it.
 	declared string
 	// cast is the type without domain and length. A cast to varchar(3) would cut a longer text,
-	// whereas the assignment to the column refuses it. MySQL needs no casts. There, integer types
-	// have bigint and text or binary types have text, so that keepsApart and standardSpellings
-	// apply to both databases.
+	// whereas the assignment to the column refuses it. MySQL needs no casts, but keepsApart and
+	// standardSpellings identify a type by this field. So for MySQL it is "bigint" for all integer
+	// types, and "text" for all text and binary types.
 	cast  string
 	array bool
 	class class
 	codec codec
-	// takesWholeKeys is true for a text type of PostgreSQL; see wholeKey.
+	// takesWholeKeys is true for a text type of PostgreSQL. An earlier release stored a key such as
+	// {"id":"x"} in such a column as its whole JSON text instead of x; see wholekeys.go.
 	takesWholeKeys bool
-	// mergesTexts is true if the column takes different texts for equal, as citext does with Ann
+	// mergesTexts is true if the column treats different texts as equal, as citext does with Ann
 	// and ann. As a key, one such text then overwrites the row of the other.
 	mergesTexts bool
 	// takesBool is true for an integer type that stores true as 1.
 	takesBool bool
 	// scale is the number of digits that the column keeps after the point.
 	scale int
-	// size is the most digits of a number with a scale, or the length of a short text type. It is 0
-	// for other types.
+	// size is the declared precision or length: 12 for numeric(12,2), and 3 for varchar(3). It is 0
+	// for a type without one, and for MySQL's text and longer types.
 	size int
 	// bits is 32 or 64 for floatClass.
 	bits int
 	// rounds is true if a value may have more digits than the column keeps; see fit.go.
 	rounds bool
-	// cuts is true if a timestamp first loses the micro- and nanoseconds that the column cannot keep.
+	// cuts is true if the micro- and nanoseconds that a timestamp column cannot keep are truncated
+	// instead of rounded. The sink's setting excess_digits: cut asks for that.
 	cuts bool
-	// jsonText applies to jsonClass.
+	// jsonText tells, for jsonClass, which strings are parsed as JSON instead of stored as strings.
 	jsonText jsonText
 }
 

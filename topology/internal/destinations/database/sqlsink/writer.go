@@ -26,9 +26,10 @@ type writer struct {
 	stored  cursor
 	parking parking
 	// lastTaken is the offset up to which all records were written or parked, as of the last Resume
-	// that found parked changes.
+	// that found parked changes. The next Resume needs it to detect a truncated log; see resumeParked.
 	lastTaken int64
-	// truncatedTo is the offset to which endReplay has found the log truncated, or nil. Resume takes it.
+	// truncatedTo is the offset to which endReplay has found the log truncated, or nil.
+	// The next Resume uses it as the end of the log, and clears it.
 	truncatedTo *int64
 	// limit is the most records in the next transaction.
 	limit int
@@ -56,8 +57,10 @@ func (w *writer) offsets(c *conn, t *table) offsets {
 // rows of several partitions or tables depend on each other.
 const maxQuietDeadlocks = 10
 
-// Write commits one transaction with the first records of b. It reports the first deadlocks as
-// destination.ErrWaiting, so that the batch is tried again without counting as a failure.
+// Write commits one transaction with the first records of b. It reports up to maxQuietDeadlocks
+// consecutive deadlocks as destination.ErrWaiting, so that the batch is tried again without counting
+// as a failure. No request starts after ctx has ended, and the context requests cancels those in
+// flight.
 func (w *writer) Write(ctx, requests context.Context, b destination.Batch) (destination.Progress, error) {
 	done, err := w.searchAndWrite(ctx, requests, b)
 	switch {
@@ -97,8 +100,9 @@ func (w *writer) searchAndWrite(
 // truncated log, replays the records up to the cursor (parked_resume.go), and waits for other
 // partitions (growth.go).
 //
-// began is when the write started. A record is blamed only with a description of the table that is
-// not older than that, because a column may just have been added or widened for that record.
+// began is when the write started. A record is rejected, or blocks the partition, only if the
+// description of the table was read after that time. An older description may miss a column that
+// has just been added or widened for that record.
 func (w *writer) write(
 	ctx context.Context, c *conn, b destination.Batch, began time.Time,
 ) (destination.Progress, error) {
@@ -115,7 +119,7 @@ func (w *writer) write(
 	if err := w.endReplay(ctx); err != nil {
 		return destination.Progress{}, err
 	}
-	// A quiet partition only checks that nobody has changed its cursor.
+	// With no records and no new offset to store, only check that nobody has changed the cursor.
 	if len(b.Records) == 0 && cursorAt(b.Next) == w.stored {
 		return destination.Progress{Cursor: b.Next}, w.offsets(c, t).verify(ctx, w.stored)
 	}
@@ -125,7 +129,7 @@ func (w *writer) write(
 	if err := w.dropInherited(ctx, c, t, b); err != nil {
 		return destination.Progress{}, err
 	}
-	if w.stored.parks {
+	if w.stored.parks { // the partition has parked changes, which must be retried too
 		return w.writeRound(ctx, c, t, b, began)
 	}
 	return w.writeBatch(ctx, c, t, b, began)
@@ -148,8 +152,12 @@ func (w *writer) writeAfresh(
 //	several records               errSplit makes the caller try again with half of them
 //	a single record               it is rejected, or blocks the partition
 //
-// Before a record is blamed, the write is repeated if the description of the table is older than
-// the time began.
+// Parking needs the DELETE privilege on weir_offsets. Without it, a conflict is handled like the
+// other two cases, and the error gives the GRANT statement.
+//
+// If the description of the table is older than the time began, a refusal may be due to an outdated
+// column. The write is then repeated with a new description before a record is rejected or blocks
+// the partition.
 func (w *writer) writeBatch(
 	ctx context.Context, c *conn, t *table, b destination.Batch, began time.Time,
 ) (destination.Progress, error) {
@@ -158,6 +166,8 @@ func (w *writer) writeBatch(
 		return w.refuse(ctx, c, t, b, refusal)
 	}
 	rows, stale := &c.batch, t.read.Before(began)
+	// Whole shortens the batch to the end of a Kafka transaction, if it can. fill may take fewer
+	// records than it is given, so the end is checked again.
 	refusal = rows.fill(t, b.Records[:b.Whole(n)])
 	if whole := b.Whole(rows.taken); whole < rows.taken {
 		refusal = rows.fill(t, b.Records[:whole])
@@ -165,6 +175,7 @@ func (w *writer) writeBatch(
 	// A batch in which a stale description has rejected records is not committed, but filled again.
 	if refusal == nil && (!stale || len(rows.rejected) == 0) {
 		done, err := w.commit(ctx, c, t, b)
+		// rows.runs has the changes to the sink's table. If it is empty, no row has caused the error.
 		if !t.dialect.isRefusal(err) || len(rows.runs) == 0 {
 			return done, err
 		}
@@ -200,18 +211,20 @@ func (w *writer) refuse(
 		c.batch.reject(&b.Records[0], cause)
 		return w.commit(ctx, c, t, b)
 	}
-	// An administrator may have skipped the record.
+	// An administrator may have skipped the record by editing weir_offsets. verify then returns
+	// destination.ErrMoved, and the partition resumes at the new offset.
 	if err := w.offsets(c, t).verify(ctx, w.stored); err != nil {
 		return destination.Progress{}, err
 	}
-	if b.Records[0].Value != nil {
+	if b.Records[0].Value != nil { // the advice about a missing parent does not fit a delete
 		cause = w.sink.withRemedy(cause)
 	}
 	cause = w.offsets(c, t).withSteps(cause, w.stored, b.Records[0].Offset)
 	return destination.Progress{}, &destination.Error{Cause: cause, Refused: true}
 }
 
-// withRemedy adds advice to the refusal of an appended row that a later record may make valid.
+// withRemedy adds advice to cause if a foreign key has refused a row. The missing parent row may
+// still arrive with a later record.
 func (s *Sink) withRemedy(cause error) error {
 	if s.dialect.classify(cause) != brokenReference {
 		return cause

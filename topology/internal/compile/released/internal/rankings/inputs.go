@@ -20,6 +20,9 @@ import (
 // rows. The steps downstream may have stored those objects. For one such step, this file changes
 // the description in the stored plan, and registers the conversion of its entries. A
 // packed.FormerRows has the old and the new form of the rows.
+//
+// The converted plan is later compared with that of the new pipeline, like any stored plan. So a
+// step that cannot be converted is left as it is, and that comparison reports the difference.
 
 // convertInput converts the records that wait for an operator with one input, and those that it
 // stores. A state that is a keyed.Reshaper converts its own entries. In any other, only the waiting
@@ -43,7 +46,8 @@ func (c *Conversion) convertInput(o *blueprint.OperatorBlueprint, rows packed.Fo
 
 	state, _ := blueprint.StateOf(blueprint.VerbsOf(c.now), o) // the comparison reports the error
 	switch r, reshapes := state.(keyed.Reshaper); {
-	// Reshaped returns the new description of the state, or nil if the state declines.
+	// Reshaped returns the new description of the state, or nil if the state does not convert its
+	// own entries for this change.
 	case described && reshapes && r.Reshaped(rows.Inputs()) != nil:
 		blueprint.SetState(o, r.Reshaped(rows.Inputs()))
 		c.reshape(o.Name, r, rows)
@@ -73,8 +77,9 @@ func (c *Conversion) reshape(step string, state keyed.Reshaper, rows packed.Form
 }
 
 // describeInput registers the conversion of the in-flight records for one side of o. It also
-// updates the columns of the backlog of o, and the two lists of its stored columns: Kept, and
-// Pruned, which replaces Kept if a shortcut has dropped more.
+// updates the columns of the records that wait in o because of a TTL (its backlog), and the two
+// lists of the columns that o stores. Kept is the normal list. Pruned replaces it if an
+// optimization (dag/shortcuts.go) has dropped further columns.
 func (c *Conversion) describeInput(o *blueprint.OperatorBlueprint, side int, rows packed.FormerRows) {
 	c.inputs[o.Name] = rows
 	if backlog := c.plan.Backlogs[o.Name]; backlog.Values.Format != "" {
@@ -88,9 +93,11 @@ func (c *Conversion) describeInput(o *blueprint.OperatorBlueprint, side int, row
 // keptColumns converts the list of the fields that pruning has left of one input. nil stands for
 // all.
 //
-// A pruned JSON object loses any unread field, but a typed row loses only the columns that save
-// space (prune.Shrinks). So an unread number joins the list, although the stored objects lack it.
-// It is noted as null in the old rows, unless the key reads it.
+// Pruning removes every unread field from a JSON object. From a typed row it removes only the
+// columns whose removal saves space (prune.Shrinks). So an unread number joins the list, although
+// the stored objects lack it, and the converted rows have null there. noteLacking records that for
+// later edits. Its list is only for columns that nothing reads, so a column that the key of o reads
+// is left out.
 func (c *Conversion) keptColumns(
 	o *blueprint.OperatorBlueprint, kept [][]string, side int, to keyed.Values,
 ) [][]string {

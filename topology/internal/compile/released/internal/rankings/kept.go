@@ -16,9 +16,11 @@ import (
 // The checkpoint then has the rows only in best, packed into one entry for each list. ranked.rows
 // has no entries, and names best in KeptBy. It is called a kept table.
 //
-// A job still has both operators if it runs the pipeline file that an old EXPLAIN has written.
-// Today, only a top's own stage Rows can do without a copy, which is called borrowing the rows. So
-// this file unpacks the lists, and gives each of the two steps its own entries.
+// Today's SQL compiles such a ranking to one operator. But a job still has both operators if it
+// runs the pipeline file that an old EXPLAIN has written. Today, only a top's own stage Rows can
+// use the rows in the top instead of storing a copy, which is called borrowing the rows.
+// ranked.rows is the stage of another operator. So this file unpacks the lists, and gives each of
+// the two steps its own entries.
 //
 // ../../../doc.go defines "top".
 
@@ -53,9 +55,9 @@ func (c *Conversion) unpackKeptTables() {
 }
 
 // Unpacker returns the decoder that makes the entries of a step from the packed lists of a top, in
-// a checkpoint with the given number of key groups. holder names that top. The decoder is nil for a
-// step with its own entries. Three kinds of step have one: today's table that borrows the rows of
-// its top, an old top that has kept a table, and that kept table.
+// a checkpoint with the given number of key groups. holder names that top. Three kinds of step need
+// a decoder: today's table that borrows the rows of its top, an old top that has kept a table, and
+// that kept table. For any other step, it is nil.
 func Unpacker(b *blueprint.Blueprint, step string, groups int) (_ *top.Unpacker, holder string, err error) {
 	kept, holder := keptTable(b, step), stepname.Owner(step)
 	if kept != nil {
@@ -70,8 +72,9 @@ func Unpacker(b *blueprint.Blueprint, step string, groups int) (_ *top.Unpacker,
 		return nil, "", err
 	case kept == nil:
 		return state.UnpackRows(groups), holder, nil
-	// Without row keys, UnpackKept makes the entries of the top. With them, it makes those of the
-	// table.
+	// RowKeys names the rule that derives the key of a table's row from its list and position.
+	// Given that rule, UnpackKept makes the entries of the table. Given "", it makes those of the
+	// top.
 	case step == holder:
 		return state.UnpackKept("", groups), holder, nil
 	default:

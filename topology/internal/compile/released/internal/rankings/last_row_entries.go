@@ -18,12 +18,13 @@ import (
 // stores it as a list of one row, with the time and the offset by which the top ranks. Waiting
 // records and the remaining TTL of each key are kept.
 //
-// ../../../doc.go defines "top" and "stage".
+// The old aggregate kept the greatest result of the SQL function ROW_VERSION, which packs a row
+// into a string that sorts by time and offset; see last_row.go.
 
 var errCorrupt = errors.New("the stored last row of a key is corrupt")
 
-// lastRows returns the entries of the top, given those of the aggregate and of its stage Order. The
-// queues of the two become one.
+// lastRows returns the entries of the top, given those of the aggregate and of its stage Order.
+// Each of the two had a queue of waiting records, and the top gets the records of both.
 func (r *ranking) lastRows(stored []keyed.Entries, groups int) keyed.Entries {
 	return func(visit func(verb.Entry) error) error {
 		w := newLastRowWriter(r, keyed.NewTimerWriter(groups, visit))
@@ -67,9 +68,10 @@ func newLastRowWriter(r *ranking, out keyed.TimerWriter) *lastRowWriter {
 	return w
 }
 
-// add converts one stored entry of the aggregate. The accumulators of a live key become a list,
-// with the rest of its TTL. The entries of a whole key group only tell w.live which keys have
-// expired. All others, such as waiting records, are kept as they are.
+// add converts one stored entry of the aggregate. The accumulators of a key that has not expired
+// become a list, with the rest of its TTL. Some entries belong to a key group instead of a key,
+// such as its TTL clock. w.live needs those to tell which keys have expired, and the top does not
+// get them. All other entries, such as waiting records, are kept as they are.
 func (w *lastRowWriter) add(e verb.Entry) error {
 	if e.Table != aggregate.ValuesTable && !aggregate.OfKeyGroup(e.Table) {
 		return w.out.Keep(e)
@@ -140,6 +142,7 @@ func (w *lastRowWriter) rankOf(result, value []byte) (by []row.Value, err error)
 		by = append(by, row.OfBool(at.IsNull()))
 	}
 	by = append(by, at, row.OfInt(int64(offset^sign))) //nolint:gosec // ROW_VERSION has converted it
+	// Rows that UNNEST has made of one record share its time and offset, and rank by position.
 	if w.last.hasPositions() {
 		by = append(by, w.column(value, positionsField))
 	}

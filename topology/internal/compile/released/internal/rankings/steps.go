@@ -52,7 +52,7 @@ func (c *Conversion) convert(r *ranking) {
 	table := c.plan.Operator(r.name + stepname.Rows)
 	if table != nil {
 		c.convertTable(r, table)
-		// Behind a table, the readers have got each row as a part of a change.
+		// The readers of a table have got each row inside a change record, and not on its own.
 		r.read.Carrier = packed.InChange
 	}
 	c.convertReaders(r.name, r.read)
@@ -77,9 +77,9 @@ func (c *Conversion) convertTop(r *ranking) {
 		return
 	}
 
-	// Today's top packs each list into one entry. An old top stored each list as a tree of entries,
-	// so those must be packed, unless the top has kept a table (see kept.go) and was packed
-	// already.
+	// Today's top packs each list into one entry. An old top normally stored each list as a tree of
+	// entries, which must be packed. The exception is an old top that also stored the rows for the
+	// table of the next operator (kept.go): its lists are packed already.
 	//
 	// The unwrapper of a top-1 sorted the members of nested objects. The stored rows are normalized
 	// in the same way, so that a retraction equals the row that the readers got.
@@ -117,12 +117,13 @@ func directions(by string) (descending []bool) {
 
 // removeUnwrapper gives the readers and the table of the unwrapper to the top.
 //
-// Three texts downstream mention the unwrapper, and would look like an edit: the right input of a
-// join, the list of steps since a reader's table (dag.TableArg), and the key that the unwrapper has
-// set.
+// Three texts in the descriptions of downstream steps mention the unwrapper, and would look like an
+// edit unless they are updated. They are the right input of a join, the account of what was done to
+// a table's rows on their way to the step (dag.TableArg), and the key that the unwrapper has set.
 func (c *Conversion) removeUnwrapper(r *ranking) {
 	unwrapped, table := "rows, then "+c.plan.Operator(r.unwrapper).Does, r.name+stepname.Rows
 	rowKey := formerRowKey(c.plan.Operator(r.name))
+	// splitter is the flat_map between a top with windows and its unwrapper, or "".
 	c.remove(r.splitter)
 	c.remove(r.unwrapper)
 	c.rename(map[string]string{r.unwrapper: r.name})
@@ -132,6 +133,7 @@ func (c *Conversion) removeUnwrapper(r *ranking) {
 		if did, reads := o.StateArgs[dag.TableArg]; reads && slices.Contains(o.Mirrors, table) {
 			o.StateArgs[dag.TableArg] = strings.ReplaceAll(did, unwrapped, "rows")
 		}
+		// With several rows for a key, the unwrapper had added the position to the key of each row.
 		if r.several && rowKey != "" {
 			o.Key = withRecordKey(o.Key, rowKey)
 		}
@@ -186,8 +188,9 @@ func (c *Conversion) splitSequence(r *ranking) {
 	c.sources[sequence.Name] = source{[]string{sequence.Name, r.name}, convert}
 }
 
-// convertTable gives the table of a ranking its typed rows. A table that the top has kept (kept.go)
-// becomes Borrowed: it still stores no rows, and uses those of the top.
+// convertTable gives the table of a ranking its typed rows. If only the old top has stored those
+// rows (a kept table; see kept.go), the table becomes Borrowed: it still stores no rows, and uses
+// those of the top.
 func (c *Conversion) convertTable(r *ranking, table *blueprint.OperatorBlueprint) {
 	var state stage.State
 	if json.Unmarshal(table.StateSpec, &state) != nil { // the comparison refuses it
