@@ -18,8 +18,8 @@ type Seek struct {
 	Applied time.Time `json:"applied"`
 	// Record is the position of a skipped record. It is zero if the request has moved the source.
 	Record record.Position `json:"record,omitzero"`
-	// IfFailing is true if the job had already read past that record. The record is then
-	// dropped only at a step that fails on it, and is processed as usual everywhere else.
+	// IfFailing is true if the job had already read past that record, and the request was not
+	// forced. A replay then drops the record only at a step that fails on it.
 	IfFailing bool `json:"if_failing,omitempty"`
 	// Skipped and Repeated count the offsets by which partitions have moved forward and back.
 	Skipped  int64 `json:"skipped,omitempty"`

@@ -54,8 +54,9 @@ type feed struct {
 	// now is the clock of the job. It moves only if live is true, so that files give the same
 	// changes in every run.
 	now time.Time
-	// live is true if the query waits for further records of an input, such as a stream or a topic.
-	// endless is true if an input never ends, as a topic that is read without an end offset.
+	// live is true if the query shows its changes while it waits for further records: those of a
+	// stream, of a generated table, or of a topic without an end offset. It is false with
+	// Options.Final. endless is true if an input never ends, as such a topic.
 	live, endless bool
 	// records and batches count what the job has polled.
 	records, batches int64

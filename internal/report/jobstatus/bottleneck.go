@@ -16,7 +16,7 @@ const (
 	// computes for at least busyShare of the time.
 	waitShare, busyShare = 0.5, 0.9
 	// A lag is large if it has at least largeLag offsets, and working it off would take more than
-	// largeLagSeconds at the present rate.
+	// largeLagSeconds plus two checkpoint intervals at the present rate; see isLarge.
 	largeLag, largeLagSeconds = 1000, 10
 )
 

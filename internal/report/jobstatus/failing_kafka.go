@@ -33,8 +33,8 @@ func (o *Output) add(part Output) {
 
 // noteRetry copies the error of s.LastRetry, the latest retried Kafka request of a commit or a
 // recovery, to Checkpoints.Error, which shows why no checkpoint commits. It skips an error that is
-// out of date: one from before the current attempt, or one after which the last committed
-// checkpoint is known to have held all results; see Committed.CurrentAt.
+// out of date: one from before the current attempt, or one after which the job has committed or
+// has had nothing to commit; see Committed.CurrentAt.
 func (s *Status) noteRetry() {
 	r, c := s.LastRetry, s.Checkpoints.Committed
 	if r != nil && r.Time.After(s.AttemptStarted) && (c == nil || r.Time.After(c.CurrentAt())) {

@@ -17,8 +17,8 @@ func Alive(s *Status) error {
 
 // Ready returns nil if the instance is ready, and otherwise the reason. The job must be running,
 // and the current attempt must have committed a checkpoint. The parameter within is the greatest
-// allowed age of the last commit. An instance of a cluster must also have fully joined the job;
-// until then, Peers.Lacks tells what is missing.
+// allowed age of the last commit. An instance of a cluster must also have fully joined the job
+// before that commit; until then, Peers.Lacks tells what is missing.
 func (s *Status) Ready(within time.Duration) error {
 	switch {
 	case s.State != Running:

@@ -22,7 +22,7 @@ const (
 func CallFailures() []CallFailure { return []CallFailure{CallNotNow, CallMisconfigured, CallFailed} }
 
 // Service describes the requests to an external service that an operator with "call:" or a sink with
-// "deliver:" makes. An event is one record that such a request carries.
+// "deliver:" makes. An event is one record or timer that such a request carries.
 type Service struct {
 	// Operator is the name of the operator, or SINK.deliver.
 	Operator string `json:"operator"`

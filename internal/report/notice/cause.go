@@ -74,8 +74,8 @@ const (
 	// EncodingInDoubt counts the change events in which Weir had to guess the unit of a time or the
 	// encoding of a decimal, as for "1000", which is also valid base64.
 	EncodingInDoubt
-	// TimeReplaced counts the records without a valid event time that got the greatest event time
-	// of their partition so far (time.invalid: keep).
+	// TimeReplaced counts the records that got the greatest event time of their partition so far
+	// (time.invalid: keep), because their own was invalid or lay beyond time.ahead.
 	TimeReplaced
 	// FutureTime counts the records from a fast clock that have raised no watermark.
 	FutureTime

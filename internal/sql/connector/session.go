@@ -24,9 +24,9 @@ type Session struct {
 	// default too, but only this setting accepts results that depend on that order without a
 	// warning.
 	AcceptsArrival bool
-	// InKeyOrder is true with 'weir.order' = 'key'. A new job always runs its lookups so that the
-	// records of a key declared with 'key.fields' stay in order. This setting makes an existing job
-	// switch to that too.
+	// InKeyOrder is true with 'weir.order' = 'key'. By default, a new job runs its lookups so that the
+	// records of a key declared with 'key.fields' stay in order, if a result depends on that order.
+	// This setting makes an existing job switch to that too.
 	InKeyOrder bool
 	// DeclaredTime gives event time to each table with a WATERMARK, even if no query needs it.
 	DeclaredTime bool
