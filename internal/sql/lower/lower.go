@@ -129,8 +129,8 @@ type Pipeline struct {
 // Source is a source of a Pipeline.
 type Source struct {
 	Name string
-	// Table is nil for the source of a SELECT without FROM. That source must deliver one empty JSON
-	// object, from which the next operators compute the row.
+	// Table is nil for the source of constant rows, as in VALUES or a SELECT without FROM. That
+	// source must deliver one empty JSON object, from which the next operators compute the rows.
 	Table *tabledef.Table
 	// Loaded is true for a table without event time, which must be read before the lookups in it.
 	Loaded bool

@@ -57,8 +57,8 @@ func (l *lowering) unionBound(r *relation.Relation) string {
 }
 
 // totals filters the results of a group with grouping sets down to its grand totals: the rows of
-// the empty grouping set, such as the last set of a ROLLUP. It returns s unchanged for any other
-// group.
+// the empty grouping set, such as the last set of a ROLLUP. An empty input would have those rows
+// too. It returns s unchanged for any other group.
 func (l *lowering) totals(s stream, r *relation.Relation) stream {
 	if total := r.Query.Group.Total; total != nil {
 		l.operator(&s, r, "total", r.Pos, "the rows of the empty grouping set").setExpr("filter", total.Is)

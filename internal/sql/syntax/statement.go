@@ -12,7 +12,6 @@ type Drop struct {
 	View, IfExists bool
 }
 
-// statement is the marker method that makes a type a Statement, as for Unset and Show below.
 func (*Drop) statement() {}
 
 // Unset is RESET in a script. Key is empty for all keys.

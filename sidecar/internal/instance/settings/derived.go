@@ -43,7 +43,7 @@ func WriteTimeout(s *Settings) time.Duration {
 }
 
 // maxStopPatience limits StopPatience. A move of subtasks and each restart in a roll end an attempt
-// too, so a long wait would delay not only a shutdown.
+// too, so a long wait would delay them as well as a shutdown.
 const maxStopPatience = 20 * time.Second
 
 // StopPatience returns how long the last checkpoint of an attempt waits for the replies of services. It
