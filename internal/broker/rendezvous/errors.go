@@ -23,8 +23,8 @@ func (e *RefusedError) Error() string {
 		e.Group, e.Reason)
 }
 
-// OperatorDecides marks the error as one that an administrator must fix. Package sidecar tests for
-// this method, and ends the instance instead of retrying.
+// OperatorDecides marks the error as one that an administrator must fix. A restart cannot help.
+// The sidecar's failure.NeedsIntervention tests for this method.
 func (e *RefusedError) OperatorDecides() bool { return true }
 
 // errForeign means that the group belongs to another application or job.

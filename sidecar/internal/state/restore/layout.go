@@ -111,9 +111,9 @@ func (r *Resolver) firstPlan(ctx context.Context, l *Layout) (err error) {
 	return err
 }
 
-// chooseSubtasks sets the number of subtasks. If Settings.FitsTopics allows it, a single instance
-// uses fewer than configured when its topics have few partitions. The choice is made only once, so
-// that an added partition does not rescale a running job.
+// chooseSubtasks sets the number of subtasks. If parallelism is not configured (FitsTopics), a
+// single instance uses fewer than the default when its topics have few partitions. The choice is
+// made only once, so that an added partition does not rescale a running job.
 func (r *Resolver) chooseSubtasks(partitions topology.Partitions) {
 	if r.subtasks > 0 {
 		return

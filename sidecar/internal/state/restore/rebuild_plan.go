@@ -98,9 +98,9 @@ func (p rebuildPlanner) job(l Layout) *repair.Job {
 }
 
 // plan decides what the rebuild computes again, and in which layout. If the rebuild has no
-// savepoint and keeps the state of an output, the layout is fitted to the last checkpoint, from
-// which that state comes. It then has the same order of joins, timestamp precision and number of
-// key groups.
+// savepoint and keeps the state of an output, the layout is fitted, where possible, to the last
+// checkpoint, from which that state comes. It then has the same order of joins, timestamp precision
+// and number of key groups.
 func (p rebuildPlanner) plan(ctx context.Context, request *checkpoint.Rebuild) (plan plannedRebuild, err error) {
 	plan.catalog = p.catalog
 	var from *checkpoint.Savepoint

@@ -67,8 +67,8 @@ func (r replayRange) findRewoundInput(ctx context.Context) (rewound rewoundInput
 		return rewound, nil
 	}
 	left, err := r.catalog.Replay(ctx, origin.Replayed)
-	// Only a requested rollback stores the positions that it leaves. A start with --from-savepoint
-	// does not.
+	// The job went back with --from-savepoint and --replay. Unlike a requested rollback, such a
+	// start does not store the positions that it leaves.
 	if errors.Is(err, checkpoint.ErrNotFound) {
 		return rewound, nil
 	}

@@ -91,8 +91,9 @@ func (r Round) checkPrevious(ctx context.Context, planner rebuildPlanner, plan p
 	return &repair.RefusedError{Reason: "the replay must begin again, because " + misfit}
 }
 
-// restoreBase chooses the base of a round. Rounds number their checkpoints apart from the job,
-// starting from 0. They send nothing to destinations, so the base has no cursors.
+// restoreBase chooses the base of a round. Rounds number their checkpoints apart from the job, so
+// the base of the first round has checkpoint 0. They send nothing to destinations, so the base has
+// no cursors.
 func (r Round) restoreBase(ctx context.Context, load *loader, plan plannedRebuild) (*draft, error) {
 	at, err := rebuilder{load: load, last: r.Last}.beginReplay(ctx, plan, r.Previous)
 	if err != nil {
