@@ -118,8 +118,8 @@ type RecordError struct {
 	Overridden bool
 	// Place is the line of the error in a SQL script, as in job.sql:12, or empty.
 	Place string
-	// FailingSources is set for a record that was made from several input records, as by a join. It
-	// lists those of their sources whose on_error is fail.
+	// FailingSources is set for a result that no single input record has caused, such as that of a
+	// window. It names the sources whose on_error makes the job fail.
 	FailingSources string
 	// Location has the view, the column and the line of the error. It is zero outside a SQL script.
 	Location scriptnames.Location
@@ -375,8 +375,8 @@ type Options struct {
 	// Feed tells where the records of Source come from.
 	Feed Feed
 	// Bounded declares that no record will be added to the input. The watermark of a partition then
-	// becomes infinite at its end, which closes all windows. It is for trial runs, whose
-	// checkpoints are thrown away.
+	// becomes infinite at its end, which closes all windows. It is for offline runs, and for trial
+	// runs whose checkpoints are thrown away.
 	Bounded bool
 	// Finite is like Bounded, but for a real job that ends at fixed offsets and commits its
 	// results. The subtask also sets Report.Settled and Report.Results, so that the coordinator can

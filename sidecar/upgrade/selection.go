@@ -83,7 +83,8 @@ func (r *Rebuild) obstacleToPause(plan *repair.Rebuild) string {
 }
 
 // checkInput fails if Kafka has deleted input that a replay from the savepoint needs. It also adds
-// a risk to the plan for a stream whose topic is compacted, because the replay may lack records.
+// a risk to the plan for each stream from which compaction has removed records that the replay
+// needs.
 func (r *Rebuild) checkInput(ctx context.Context, last *checkpoint.Manifest, plan *repair.Rebuild) error {
 	var starts []record.Position
 	if r.saved != nil {

@@ -57,7 +57,7 @@ const smallState, deltasPerState = 64 << 20, 4
 
 // A delta has every key in full. An SSTable stores a shared prefix once, but needs about
 // sstableOverhead more bytes for each entry. Large deltas are flushed if SSTables would be smaller
-// by more than 1/savedShare, as it does for the values of count_distinct.
+// by more than 1/savedShare, as they are for the values of count_distinct.
 const sstableOverhead, savedShare = 8, 3
 
 // planner decides the kind of each snapshot. It belongs to the owner goroutine.

@@ -241,10 +241,11 @@ func (r *restorer) readDeltas(ctx context.Context, whole bool, apply snapfile.Vi
 	return nil
 }
 
-// apply puts a stored entry into the cache. The limit on unflushed bytes is not enforced during a
-// restore, so apply itself flushes when the cache is three quarters full, which leaves room for
-// later changes. Flushed entries stay cached, so the cache remains that full. To avoid a flush for
-// each further entry, apply also waits until an eighth of the cache is unflushed.
+// apply puts a stored entry into the cache. The dirty limit, which bounds the changes that are not
+// yet persisted, is not enforced during a restore. So apply itself flushes when the cache is three
+// quarters full, which leaves room for later changes. Flushed entries stay cached, so the cache
+// remains that full. To avoid a flush for each further entry, apply also waits until an eighth of
+// the cache is unflushed.
 func (r *restorer) apply(ctx context.Context, e snapfile.Entry) error {
 	err := r.cache.Apply(e)
 	if err != nil || r.cache.Bytes() < r.config.CacheBytes/4*3 || r.cache.DirtyBytes() < r.config.CacheBytes/8 {
