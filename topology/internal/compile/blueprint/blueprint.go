@@ -149,7 +149,7 @@ type OperatorBlueprint struct {
 	// Previously is a name that the operator had before.
 	Previously string `json:"previously,omitempty"`
 	// KeyForm is the version of the rules that have turned the keys into bytes: CanonicalKeyForm, or
-	// 0 for the old rules. For an operator, Plan.Blueprint sets it; see physical/key_rules.go.
+	// 0 for the old rules. Plan.Blueprint sets it where the form matters; see physical/key_rules.go.
 	KeyForm int `json:"key_form,omitempty"`
 	// StateForm is not 0 if an old release has stored the operator's entries in another layout. The
 	// restore must then convert them with released.EntriesOf.
@@ -536,7 +536,7 @@ func Skipping(b *Blueprint, streams []string, skip func(*OperatorBlueprint) bool
 // name is the name of the later operator, and previously is its former name, or "".
 func Predecessor(b *Blueprint, name, previously string) *OperatorBlueprint {
 	was := b.Operator(name)
-	// Prefer the operator with the former name if b has none with the new name, or if it has state.
+	// Prefer the operator with the former name if it has state, or if b has none with the new name.
 	// Once the job has taken a checkpoint under the new name, no state is stored under the former
 	// one, so the new name wins although the pipeline file may still say previously.
 	if old := b.Operator(previously); old != nil && (was == nil || old.HasState()) {

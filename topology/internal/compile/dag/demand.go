@@ -33,7 +33,7 @@ type Demand struct {
 	// watermark from Kafka timestamps.
 	Expiry bool
 	// Sorted is true if an operator downstream has a TTL. When the job catches up on a backlog, that
-	// operator sorts its input by time. A partition that is read far ahead of the others would
+	// operator may sort its input by time. A partition that is read far ahead of the others would
 	// otherwise expire keys that are still in use.
 	Sorted bool
 	// History is false for a table that serves only joins with at: latest. These joins want the

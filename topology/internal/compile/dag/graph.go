@@ -60,6 +60,7 @@ type Graph struct {
 	NullFilters []string
 	// EveryUpdate is true if no result may be held back until a checkpoint, as with at_least_once.
 	// Package netting then does not reduce the changes of a key to the last one in each checkpoint.
+	// Only the layout of a plan depends on this field.
 	EveryUpdate bool
 	// NetsCopies lets package netting choose net changes even for a result that only copies the
 	// rows of a source's table; see topology.WithNettedCopies.

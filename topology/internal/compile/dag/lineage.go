@@ -40,8 +40,8 @@ type Lineage struct {
 	Tolerant bool
 	// DeadLetters and LateLetters are true if on_error or on_late writes some records to a topic.
 	DeadLetters, LateLetters bool
-	// Superseding is true if each record replaces the previous one of its key, although it may have
-	// an earlier time. Sorting such records by time could put a stale one last.
+	// Superseding is true if a record may replace the previous one of its key, although it has an
+	// earlier time. Sorting such records by time could put a stale one last.
 	Superseding bool
 	// FinalTTL is the shortest TTL that makes rows final, in milliseconds, or 0.
 	FinalTTL int64

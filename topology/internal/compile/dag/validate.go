@@ -100,8 +100,9 @@ type StepSetup struct {
 	Tables []bool
 	// Marks are the optimizer's notes for the step.
 	Marks Marks
-	// Pairing tells a join how to find its matches; see shortcut/pairs.go. WholeLists lets an
-	// aggregate function that collects a list keep any number of values, up to a size in bytes.
+	// Pairing tells a join how to find its matches; see shortcut/pairs.go. WholeLists lets the
+	// aggregate function collect keep any number of values, up to a size in bytes, if its limit is
+	// the highest allowed one.
 	Pairing    *pairing.Plan
 	WholeLists bool
 	// General turns off the fast paths of the step's expressions, as optimizer.rules: false does.

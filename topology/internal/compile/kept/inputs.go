@@ -10,10 +10,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/steps"
 )
 
-// A repair replays only the queries that have changed, and keeps the others. Comparing operators is
-// not enough to tell them apart: a source may have another on_error, or a file that the query reads
-// may have new content. This file describes such settings and inputs of a query. In each function,
-// the parameter upstream is the set of the query's sources and operators.
+// A repair may keep a query instead of replaying it if the query has not changed. Equal operators do
+// not prove that: a source may have another on_error, or a file that the query reads may have new
+// content. This file describes such settings and inputs of a query. In each function, the parameter
+// upstream is the set of the query's sources and operators.
 
 // Options describes the connector options and the error policies of the query of a topic. Connector
 // options are those of its sources and sinks. A stored plan lacks most of them, so Unchanged cannot

@@ -172,7 +172,7 @@ type planner struct {
 	full bool
 	// These are the decisions of package netting. netted has the sinks that write net changes.
 	// mergeable has the tables whose intermediate rows affect no output and may be merged away.
-	// batched has the aggregates among them that get a separate step for that; see batch.go. An
+	// batched has the aggregates among them that get the step NAME.batch; see batch.go. An
 	// operator in keepFormer keeps the previous result of a row whose new version fails, until the
 	// checkpoint.
 	netted                         netting.Sinks
@@ -375,7 +375,7 @@ func (p *planner) verbStep(o *dag.OperatorNode, v dag.Validation) physical.Step 
 	if o.Compiled.Traits.LatestWins {
 		st.Does += "; the latest row wins"
 	}
-	// A basic plan must be able to run together with release 3763dbf. A verb with InOrderWithExpiry
+	// A basic plan must reproduce the plan of release 3763dbf. A verb with InOrderWithExpiry
 	// needs watermarks only to remove expired state, so in a basic plan it gets none unless its
 	// input has event time.
 	st.Timed = o.UsesWatermarks() && (p.full || o.In.Timed || o.Compiled.Time != verb.InOrderWithExpiry)

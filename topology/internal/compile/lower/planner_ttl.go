@@ -91,9 +91,9 @@ func (r *readers) target(t physical.Target) demand {
 // downstream.
 func (p *planner) paceOf(st *physical.Step, d demand) (pace.Step, demand) {
 	o := p.operatorOf(st)
-	// RoleSide is the step that prepares one input of a join. It gets watermarks (Timed) only if
-	// that input is the table of a lookup. The lookup wants the current rows of that table, so the
-	// demands of the lookup's readers do not apply to the table.
+	// RoleSide is the step that prepares one input of a join. In the built-in joins, it gets
+	// watermarks (Timed) only if that input is the table of a lookup. The lookup wants the current
+	// rows of that table, so the demands of the lookup's readers do not apply to the table.
 	if o != nil && st.Role == dag.RoleSide && st.Timed {
 		return pace.Step{}, demand{loads: true}
 	}
@@ -130,9 +130,9 @@ func (p *planner) flexiblePace(st *physical.Step, o *dag.OperatorNode, d demand)
 	// Without any demand, no later step depends on when this one removes an expired group.
 	retains := d == demand{} && groupsStream(o)
 	d.ttl = pace.Shortest(d.ttl, p.graph.TTLOf(o))
-	// finalizes is true if the step's timers make rows final. Either o has its own TTL and its
-	// results are final rows or a table, or a TTL upstream makes rows final (FinalTTL) while o or a
-	// step downstream has a TTL.
+	// finalizes is true if the step's timers make rows final. Either a TTL applies to o (TTLOf) and
+	// its results are final rows or a table, or a TTL of o or upstream makes rows final (FinalTTL)
+	// while a TTL applies to o or to a step downstream.
 	finalizes := p.graph.TTLOf(o) > 0 && (o.Compiled.MakesFinal || o.Compiled.MakesTable) ||
 		d.ttl > 0 && o.Lineage.FinalTTL > 0
 	// calm has, for each side, the time after a change in which a row cannot become final.

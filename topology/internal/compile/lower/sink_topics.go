@@ -18,7 +18,7 @@ import (
 // usualCounts is a multiple of the partition counts that topics usually have. The number of key
 // groups is fixed at a job's first start, when a sink's pattern may match no topic yet. The sink
 // can write a later topic only if its partition count divides that number, so the planner makes the
-// number a multiple of usualCounts.
+// number a multiple of usualCounts, unless that would exceed maxGroups.
 const usualCounts = 480
 
 // withMatchedOutputs returns l with key groups that also fit the topics of the sinks' patterns, as
