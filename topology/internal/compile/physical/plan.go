@@ -97,7 +97,8 @@ type Source struct {
 	// (dag.SourceNode.Fill). The topic then has all its records before the job reads it.
 	Filled bool
 	// DatesDeletes is true if a tombstone, which has no field with an event time, takes effect at its
-	// Kafka timestamp. Otherwise it gets the greatest event time of its partition.
+	// Kafka timestamp, though never before the earlier records of its partition. Otherwise it gets
+	// the greatest event time of its partition.
 	DatesDeletes bool
 	// Writers is set if the job reads its own output, that is, if one of its sinks writes Topic. It
 	// names the sources whose records reach that sink.

@@ -72,8 +72,8 @@ func Of(g *dag.Graph, o *dag.OperatorNode) *Step {
 	// Arrival records that the operator takes records as they arrive, without waiting for the
 	// watermark. A verb with state that does not declare this still counts if its arguments have
 	// order: arrival, unless the verb writes its own description (Does). Immediate adds that no
-	// result waits either. That holds for an aggregate on arrival, and only an aggregate has
-	// o.State.
+	// result waits either. That holds for a running aggregate on arrival. Only a running aggregate
+	// has o.State.
 	s.Immediate = o.State != nil && o.Compiled.Arrival
 	s.Arrival = o.Compiled.Arrival || o.Keyed && o.Compiled.Does == "" && ordering.AsksForArrival(o.Spec.Args)
 	return s

@@ -49,9 +49,9 @@ func inputsOf(g *dag.Graph, streams []string) (inputs []viewdef.Input) {
 
 // delayIn tells why the effect of a record on o may still be missing after a checkpoint has passed
 // the record, or returns "". There are two causes. One is the watermark. The other is a keyed verb
-// that calls user code, such as process or call, because that code can set timers. The built-in
-// verb apply, which has the trait FunctionErrors, calls user code too, but its function gets only
-// arguments and cannot set timers.
+// that retries or runs asynchronously, such as process or call, whose user code can set timers. The
+// built-in verb apply, which has the trait FunctionErrors, is asynchronous too, but its function
+// gets only arguments and cannot set timers.
 func delayIn(g *dag.Graph, o *dag.OperatorNode) string {
 	name := o.Name
 	if g.Names != nil {

@@ -162,7 +162,7 @@ func changedRankOrder(p diff.Pair, was, is string) string {
 	// changed type stays visible.
 	const separator = "\x00"
 	words := steps.NewWording(slices.Concat(inspect.StepsUpTo(p.Now, p.Is.Name), inspect.StepsUpTo(p.Before, p.Was.Name)))
-	both := words.Message(was + separator + is) //
+	both := words.Message(was + separator + is)
 	was, is, _ = strings.Cut(both, separator)
 	// The generated texts differ, but read the same in the words of the script.
 	if was == is {

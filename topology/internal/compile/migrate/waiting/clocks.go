@@ -40,8 +40,8 @@ func (r *planner) getsOtherClock(
 
 // canCarry reports whether the waiting records of a stored step (was) can be carried into the
 // operator o; see keyed.Carrier. No operator downstream may need their event times. Nor may earlier
-// results of the stored step still be on their way to such an operator, or queued in it. If the
-// checkpoint has in-flight records, that is assumed for each operator downstream that has state.
+// results of the stored step still be on their way to an operator downstream, or be sorted there. If
+// the checkpoint has in-flight records, that is assumed for each operator downstream that has state.
 func (r *planner) canCarry(was *blueprint.OperatorBlueprint, o *dag.OperatorNode) bool {
 	owner := stepname.Owner(was.Name)
 	// Two cases rule carrying out at once. Behind a join that does not sort, the clock of a record

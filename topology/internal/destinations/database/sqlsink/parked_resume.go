@@ -90,8 +90,9 @@ func (s *Sink) epochEnd(ctx context.Context, at record.Position) (int64, error) 
 
 // passTruncation handles the first batch after Resume has found a truncated log, and writes none
 // of its records. If the batch begins before the cursor, an administrator has accepted the loss, and
-// the cursor moves back. passTruncation then returns destination.ErrMoved, so that the caller calls
-// Resume again, which replays the parked changes that the log still has.
+// the cursor moves back. Unless the batch is empty and still at the cursor, passTruncation returns
+// destination.ErrMoved. The caller then calls Resume again, which replays the parked changes that
+// the log still has.
 func (w *writer) passTruncation(
 	ctx context.Context, c *conn, t *table, b destination.Batch,
 ) (destination.Progress, error) {

@@ -53,8 +53,8 @@ const positionsField = "positions$"
 // readers got. They differ in the variant by time, where a map has unpacked the string of
 // ROW_VERSION into a JSON object.
 func asLastRow(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *ranking {
-	// The operator must be an aggregate, which is what has a State. As SQL generated it, it has one
-	// input, a name such as latest-last, and no emit: on_checkpoint (State.Time).
+	// The operator must be a running aggregate, which is what has a State. As SQL generated it, it
+	// has one input, a name such as latest-last, and no emit: on_checkpoint (State.Time).
 	if o.State == nil || o.State.Time || len(o.From) != 1 || !numberedName.MatchString(o.Name) {
 		return nil
 	}
