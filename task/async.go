@@ -28,7 +28,7 @@ func attachAsync(s *Subtask, i int) {
 
 // announceStop tells c that the final barrier is on its way. That barrier cannot overtake records,
 // so it would be stuck behind those that a full step does not take. A step with the method
-// PrepareStop therefore ends its retries and lifts its limit of waiting records.
+// PrepareStop therefore ends its retries, and lifts its limit on the records that wait for one.
 func (c *chain) announceStop(cp *checkpoint) {
 	c.final = cp
 	if o, ok := c.async.(interface{ PrepareStop() }); ok {

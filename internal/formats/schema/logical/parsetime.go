@@ -13,8 +13,8 @@ const (
 )
 
 // ParseTimestamp is the inverse of AppendTimestamp: it returns the time since 1970 in the unit of
-// scale. value is that number, an RFC 3339 string with any offset, or the string Infinity or
-// NegativeInfinity if the scale has numbers for those. It fails if a digit beyond scale is not 0.
+// scale. value is that number, an RFC 3339 string with any offset, or the string "infinity" or
+// "-infinity" if the scale has numbers for those. It fails if a digit beyond scale is not 0.
 func ParseTimestamp(value []byte, scale int) (int64, error) {
 	if IsNumber(value) {
 		return ParseInt(value, 64)
@@ -63,7 +63,7 @@ func ParseLocalTimestamp(value []byte, scale int) (int64, error) {
 }
 
 // ParseDate is the inverse of AppendDate: it returns the days since 1970. value is that number, a
-// date, a timestamp at midnight in UTC, or the string Infinity or NegativeInfinity.
+// date, a timestamp at midnight in UTC, or the string "infinity" or "-infinity".
 func ParseDate(value []byte) (int32, error) {
 	if IsNumber(value) {
 		days, err := ParseInt(value, 32)

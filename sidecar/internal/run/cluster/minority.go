@@ -69,7 +69,7 @@ func (c *Node) reportMinority(view revision.Cluster, deadline time.Time) {
 }
 
 // idle waits for d, and lets instances leave meanwhile. It returns errStopping if a shutdown is
-// requested and this instance is settled.
+// requested and all records that this instance has processed are committed.
 func (c *Node) idle(ctx context.Context, d time.Duration) error {
 	_, err := c.gather(ctx, d, func([]*remote) bool { return false })
 	return err

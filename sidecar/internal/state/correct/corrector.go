@@ -153,12 +153,12 @@ func (c *Corrector) States() map[string]task.State {
 }
 
 // Admit implements task.Corrector. It takes the results for an output, and returns those that the
-// sink writes now. A record without a key cannot be corrected later, so it is returned even during
-// the replay, unless the output is silent.
+// sink writes now.
 //
-// During the replay, the rows for a topic under correction are stored instead of written. Any other
-// output gets only the results from its time in Options.Horizons on, and one in Options.Silent gets
-// nothing. After the replay all results are written, and their keys need no correction any more.
+// During the replay, the rows for a topic under correction are stored instead of written. A record
+// without a key cannot be corrected later, so such a topic gets it at once. Any other output gets
+// only the results from its time in Options.Horizons on. An output in Options.Silent gets nothing.
+// After the replay all results are written, and their keys need no correction any more.
 func (c *Corrector) Admit(output int, records []record.Record) (appended []record.Record, err error) {
 	t := c.topics[output]
 	switch {

@@ -88,8 +88,8 @@ func (p *Plan) addStore(ctx context.Context, s *store) error {
 	}
 
 	keptOthers, keptSaved := "", ""
-	// These settings write no checkpoints to a separate store of savepoints. If it has some under the
-	// job's name, its files may belong to another deployment, so they all stay.
+	// The job writes checkpoints only to checkpoint.store (p.stores[0]). If another store has some
+	// under the job's name, its files may belong to another deployment, so they all stay.
 	if s != p.stores[0] && len(s.refs) > 0 {
 		keptOthers = "the store has checkpoints, but is not checkpoint.store"
 		keptSaved = keptOthers

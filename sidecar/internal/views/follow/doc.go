@@ -43,6 +43,6 @@
 // resumes from a Mark, which includes the horizon.
 //
 // The newest row counts even after its deletion. Once compaction has removed it, a load without a
-// snapshot has an earlier horizon until an equally new row arrives. A client that reconnects to
-// such a replica with a later horizon gets all rows again.
+// snapshot has an earlier horizon until an equally new row arrives. A client whose Mark has a later
+// horizon gets all rows again if it reconnects to such a replica.
 package follow

@@ -137,8 +137,8 @@ func asCompared(t *decision.Transition, c *Converter, files Walk) Walk {
 
 // withOmitted returns a Walk that also has the omitted tables. table.Owner is the transition of the
 // operator, such as total for total.rows. Its entries are converted first, and CurrentRows then
-// makes the row of each key. SettledRows drops all but the plain rows, such as the marks that tell
-// which rows a backfill has yet to scan.
+// makes the row of each key. SettledRows keeps only the plain rows. It drops their versions, and
+// the marks that tell which rows a backfill has yet to scan.
 func withOmitted(all decision.OmittedTables, c *Converter, walk Walk) Walk {
 	return func(step string, visit func(verb.Entry) error) error {
 		table := all[step]

@@ -52,8 +52,9 @@ type columnType struct {
 	takesBool bool
 	// scale is the number of digits that the column keeps after the point.
 	scale int
-	// size is the declared precision or length: 12 for numeric(12,2), and 3 for varchar(3). It is 0
-	// for a type without one, and for MySQL's text and longer types.
+	// size is the declared precision of a number or the length of a string type: 12 for
+	// numeric(12,2), and 3 for varchar(3). It is 0 if none is declared, for MySQL's text and longer
+	// types, and for all other types, such as integers and timestamp(6).
 	size int
 	// bits is 32 or 64 for floatClass.
 	bits int

@@ -20,6 +20,8 @@ import (
 //
 // The old aggregate kept the greatest result of the SQL function ROW_VERSION, which packs a row
 // into a string that sorts by time and offset; see last_row.go.
+//
+// ../../../doc.go defines "top" and "stage".
 
 var errCorrupt = errors.New("the stored last row of a key is corrupt")
 
