@@ -51,8 +51,9 @@ type Options struct {
 	// NoKey replaces the error for a record without a key.
 	NoKey error
 	// SortKey, if set, appends bytes that order the records of one key and due time before their
-	// origins do. It requires Ordered. The verb's state must not implement ordering.Sorter, which
-	// lets the planner assume the usual order of due time, key and origin.
+	// origins do. It requires Ordered. The verb's state must not implement ordering.Sorter. The
+	// planner may mark the input of a Sorter as presorted, and a record that then bypasses the queue
+	// is not ordered by SortKey; see presorted.go.
 	SortKey func(dst []byte, r *record.Record) ([]byte, error)
 	// Passes declares that the handler calls Call.Pass with the value of each record, and does
 	// nothing else. The operator may then emit presorted records without calling the handler; see

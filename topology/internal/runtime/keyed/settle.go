@@ -95,7 +95,8 @@ func (t *waitTimer) timedOut(waits bool, front record.Front) bool {
 }
 
 // floor makes a record with event time due no earlier than the items that have left the queue. It
-// does not change a due time that is one of the markers under "Special times" in doc.go.
+// does not change a due time that is one of the markers under "Special times" in doc.go, except for
+// record.Initial, which equals record.MinTime and is raised like any other time.
 func (o *Operator) floor(r *record.Record) {
 	floor := o.estimateOf(o.ctx.Group(r))
 	if due := r.Due(); due >= floor || due < record.MinTime || due == unplaced {

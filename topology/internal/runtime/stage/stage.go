@@ -82,7 +82,7 @@ func IsKind(kind string) bool {
 }
 
 // Waiting tells whether records wait for the watermark in the stage. Package migrate/inspect tests for
-// this method, to warn of an edit that would make a reader miss those records or get them twice.
+// this method, to find the steps whose waiting records an edit must take into account.
 func (s *State) Waiting() ordering.Waiting {
 	if s.Kind == Order {
 		return ordering.UnlessArrival

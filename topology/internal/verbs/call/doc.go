@@ -22,7 +22,7 @@
 //
 // The lanes of all subtasks take turns at one service.Throttle, which sets the number and the size of
 // the calls. A lane also has its own limits on the size of a call, but not to control the load: it
-// halves them after each failed call, in order to isolate the event that makes calls fail.
+// halves them after a failure that an event may have caused, in order to isolate that event.
 //
 // # Checkpoints
 //

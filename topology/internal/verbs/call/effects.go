@@ -9,9 +9,9 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
-// This file turns the service's answer for one key, its outcome, into invoke.Effects, which is also
-// what a Go function returns in place of a service, and handles the events that the service has
-// rejected.
+// This file turns the service's answer for one key, its outcome, into invoke.Effects. A user's Go
+// function gives its effects in that form too. The file also handles the events that the service
+// has rejected.
 
 // convert sets effects to those of an outcome, and checks the results of each event. The results of
 // one event are adjacent, and have its index in Of. branches describes the outputs that a result

@@ -18,8 +18,8 @@ type item struct {
 	hold int64
 	// done is true once the item is finished. backlog.sweep then removes it.
 	done bool
-	// lent is true if the item is a retry of an event that is stored in the key's state. The state
-	// keeps the event, so a checkpoint must not store the item as well.
+	// lent is true if the item is a copy of an event that waits in the state, because its key is held
+	// for a retry. The state keeps the event, so a checkpoint must not store the item as well.
 	lent bool
 	// next is the next item of the same entry in the request that is being built.
 	next *item
