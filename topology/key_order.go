@@ -10,7 +10,7 @@ import (
 // A lookup join sends each record to the subtask that stores the table row which the record looks
 // up. Two records with the same Kafka key can thus go to different subtasks, and overtake each
 // other. If the SQL script declares the key of that stream, the compiler makes a second graph whose
-// lookups keep the order, because they broadcast the table and leave the records where they are.
+// lookups keep the order, because they broadcast the table and route each record by its own key.
 // This file chooses between the two.
 //
 // A new job runs the second graph. A job that has stored the lookups of the first one changes only

@@ -78,7 +78,7 @@ func refusalReason(err error) (reason record.RefusalReason, ok bool) {
 
 // ending returns the error that ends the attempt after a fatal response to b. If the broker has
 // refused the content of b, ending records that in WriterOptions.Limits, which outlives the
-// attempt. The next attempt then does not send the same batch again.
+// attempt. If that has taught Limits something new, the next attempt can avoid the refusal.
 func (w *Writer) ending(p *partition, b *batch, o outcome) error {
 	reason, refused := refusalReason(o.err)
 	if !refused || w.opts.Limits == nil {

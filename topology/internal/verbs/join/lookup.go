@@ -96,9 +96,9 @@ func (h *lookupJoin) change(c *keyed.Call, r *record.Record, row []byte) error {
 }
 
 // find returns the right row for the left record r. If h.recent knows that the row was changed or
-// deleted after r was written to Kafka, find returns the version from before. Otherwise, and also if
-// the row did not exist yet at that time, it returns the current row. The table of a file (h.File)
-// is held in memory instead of in h.rows, and has no changes.
+// deleted after r was written to Kafka, find returns the version from before. If the row was only
+// inserted after r, that is its first version. Otherwise find returns the current row. The table of
+// a file (h.File) is held in memory instead of in h.rows, and has no changes.
 func (h *lookupJoin) find(c *keyed.Call, r *record.Record) (half, error) {
 	if h.File {
 		return half{Key: c.Key, Value: h.ctx.Lookup(c.Key)}, nil

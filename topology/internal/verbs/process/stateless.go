@@ -63,7 +63,6 @@ func (s *stateless) handle(b *record.Batch, r *record.Record) error {
 	if err := s.events.Read(&s.event, b, r); err != nil {
 		return err
 	}
-	// Now is the record's time if the input has event time, and the wall clock otherwise.
 	s.event.Now = keyed.TimeOf(r)
 	if !s.ctx.Timed {
 		s.event.Now = s.ctx.Now().UnixMilli()

@@ -15,7 +15,7 @@ import (
 
 // openGroup is a group that has changed since the last barrier.
 type openGroup struct {
-	// group has the counts and the accumulator. Its result stays nil until it is emitted.
+	// group has the counts and the accumulator. Its field result is always nil.
 	group
 	// cause is a copy of the last change. The bytes of its key, value and headers are in the field
 	// memory.

@@ -30,7 +30,7 @@ type State struct {
 }
 
 // Waiting reports that input records always wait in the state for the watermark, whatever the
-// options are. Callers test for this optional method to learn whether an operator stores records.
+// options are. inspect.WaitingIn tests for this optional method.
 func (*State) Waiting() ordering.Waiting { return ordering.Always }
 
 // Closes reports that the operator gives wrong results for a record that is due before its

@@ -21,8 +21,8 @@
 //	text      A row as JSON, which is how trees store it.
 //	listing   The copy of a list in memory, from which results are made (result.go).
 //	cell      A small entry beside the tree of a stream's list, with its size and cutoff (stream.go).
-//	cutoff    The first bytes of the rank of the best row that a list has discarded. A worse row
-//	          is refused without reading the tree.
+//	cutoff    The first bytes of the tree key of the best row that a list has discarded. A worse
+//	          row is refused without reading the tree.
 //	close     A list with a window or top.until closes: it is emitted once, and then removed.
 //	change    A record of a table, with the old and the new row; see package change.
 //	move      A change whose old row stays in the list, under the key of another position.
