@@ -51,9 +51,7 @@ type Options struct {
 	// NoKey replaces the error for a record without a key.
 	NoKey error
 	// SortKey, if set, appends bytes that order the records of one key and due time before their
-	// origins do. It requires Ordered. The verb's state must not implement ordering.Sorter. The
-	// planner may mark the input of a Sorter as presorted, and a record that then bypasses the queue
-	// is not ordered by SortKey; see presorted.go.
+	// origins do. It requires Ordered.
 	SortKey func(dst []byte, r *record.Record) ([]byte, error)
 	// Passes declares that the handler calls Call.Pass with the value of each record, and does
 	// nothing else. The operator may then emit presorted records without calling the handler; see
@@ -150,7 +148,7 @@ func New(ctx *verb.Context, opts Options, h Handler) (*Operator, error) {
 	o.due.timers, _ = h.(TimerPrefetcher)
 	// Prefetching on arrival helps only if records can go straight to the handler. In an Ordered
 	// operator they can if they arrive sorted (Presorted), or need no sorting (Immediate).
-	if !opts.Ordered || ctx.Presorted || ctx.Immediate {
+	if !opts.Ordered || o.isPresorted() || ctx.Immediate {
 		o.ahead = o.due.handler
 	}
 	var err error
@@ -252,7 +250,7 @@ func (o *Operator) arriveAll(b *record.Batch, in []record.Record, done *int, byt
 		if o.ctx.Timed && o.settles() {
 			o.floor(&in[*done])
 		}
-		if o.ctx.Presorted && o.opts.Ordered {
+		if o.isPresorted() {
 			if err := o.catchUp(b, in[*done:]); err != nil {
 				return err
 			}
