@@ -33,7 +33,8 @@ func limitStop(s *Subtask, cp *checkpoint) {
 // mustPark reports whether the final barrier has waited long enough for the asynchronous step of c.
 // That is so once Options.StopPatience has passed, or sooner if the service is down. The step must
 // be what holds the barrier up: it is full, or the barrier waits for its replies. A chain with
-// records on disk does not park, because no checkpoint stores those (replay_spill.go).
+// records on disk does not park, because no checkpoint stores those (replay_spill.go). c.final, the
+// final checkpoint, must not be nil.
 func mustPark(s *Subtask, c *chain) bool {
 	switch cp := c.final; {
 	case cp.parkAt.IsZero(), c.parked, c.ended, c.hasSpilled():
@@ -41,7 +42,7 @@ func mustPark(s *Subtask, c *chain) bool {
 	case !c.asyncFull() && !c.awaitsReplies():
 		return false
 	case slices.ContainsFunc(s.open, func(earlier *checkpoint) bool { return earlier != cp && earlier.left > 0 }):
-		return false // an earlier checkpoint needs the same records
+		return false // an earlier barrier has yet to pass some chain, and its checkpoint needs the same records
 	case len(c.ahead) > 0 && c.ahead[0].Target != c.asyncTarget():
 		// The replay queue begins with records for a later step. They have passed the asynchronous
 		// step already, and must be processed and not parked.
@@ -59,7 +60,12 @@ func isDown(step *StepStats) bool {
 }
 
 // park stops the asynchronous step of c, and moves its records and the replay queue to the final
-// checkpoint.
+// checkpoint. The step is not polled again, and later input goes to parkBatch.
+//
+// The results of those records are still missing, which three flags record. c.unsettled keeps the
+// rows, tombstones and errors that need a settled barrier waiting (see doc.go). While settled is
+// false, a finite job or a repair is not done. leavesResults tells the source clock that the
+// barrier has not pushed all earlier results into Kafka (flushes.go).
 func park(c *chain, subtask int) {
 	c.parked, c.unsettled = true, true
 	c.final.settled = false

@@ -253,7 +253,8 @@ type Report struct {
 	// input, only the wall clock can cause a result. See Options.Finite.
 	Settled bool `json:",omitempty"`
 	// Behind is true if input before the positions may have results in a later checkpoint, apart from
-	// those that wait for the watermark.
+	// those that wait for the watermark. The coordinator then does not record these positions as input
+	// whose results are all written.
 	Behind bool `json:",omitempty"`
 	// Delays tells which topics Behind applies to. Without an entry, it applies to all.
 	Delays []Delay `json:",omitempty"`
@@ -395,7 +396,9 @@ type Options struct {
 	Muted map[topology.Target]bool
 	// Corrector is nil outside a repair.
 	Corrector Corrector
-	// ReplayEnds are the positions up to which the job has read the input before.
+	// ReplayEnds are the positions up to which the job has read the input before. Up to there, the
+	// source clock recognizes a record from a fast clock by the records that follow it, because the wall
+	// clock no longer shows that; see hindsight.go in package sourceclock.
 	ReplayEnds []record.Position
 	// Now is the wall clock; time.Now if it is nil.
 	Now func() time.Time

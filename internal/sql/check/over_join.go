@@ -33,6 +33,8 @@ type overJoins struct {
 // it; see streams.go. A single RANK may yet get a limit from an outer query, and so become a top-N.
 // In case it gets none, Numbering.ByJoin can build the join later.
 func withWindowCalls(c *checker, q clause.Context, s *syntax.Select, in *clause.Input) *relation.Relation {
+	// c.checked.from wraps a checked input as a FROM clause, and open returns a copy of that input.
+	// The join gets a copy, so that it sees no change that selectFrom makes to in.
 	j := overJoins{c: c, q: q, def: *s, in: c.checked.open(c.checked.from(in), in.Where)}
 	j.def.With, j.def.From, j.def.Where = nil, c.checked.from(j.in), in.Where
 	j.ranksAll = !j.mayBeTopN()
@@ -42,10 +44,11 @@ func withWindowCalls(c *checker, q clause.Context, s *syntax.Select, in *clause.
 
 	r := selectFrom(c, q, s, in)
 	j.ranksAll = true
-	// The query has a rank column that waits for its limit (Number is its index).
+	// The query has a rank column that waits for its limit (Number is its index). sharedRows builds
+	// the join on first use, and only once for all readers.
 	if r != nil && r.Numbering != nil && r.Numbering.Number >= 0 && s.Contains(j.needsJoin) {
 		r.Numbering.ByJoin = sharedRows(c, r, func() *relation.Relation {
-			end := c.Forms.Isolate(true)
+			end := c.Forms.Isolate(true) // allows fallbacks, and does not count them for the current statement
 			defer end()
 			return ranks.Complete(c.Builder, j.check())
 		})
@@ -111,6 +114,7 @@ func (j *overJoins) check() *relation.Relation {
 	s.FindWindowCalls()
 	o.in = t.input(c.query(j.q.Name, s), j.in.Alias)
 	o.base = o.in
+	// Each join counts, because withFewestFallbacks chooses the statement's form by this number.
 	c.Forms.Fallbacks += len(frames.byAlias)
 	for _, alias := range slices.Sorted(maps.Keys(frames.byAlias)) {
 		frames.byAlias[alias].join(o)

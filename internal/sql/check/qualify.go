@@ -18,6 +18,9 @@ import (
 // 3. This file rewrites such a query into two. The inner one also selects the values that the
 // condition needs. The outer one applies the condition as its WHERE, and leaves those further
 // columns out.
+//
+// A checked query has a Numbering if its rank still waits for a limit. ranks.LimitBy takes that
+// limit from the condition, builds the top-N, and returns the rest of the condition.
 
 // qualify checks a query whose QUALIFY limits a rank such as ROW_NUMBER, and so becomes a top-N.
 // qualifyOver handles the other window functions. It returns nil after an error.
@@ -96,6 +99,8 @@ func qualifyOver(c *checker, name string, s *syntax.Select) *relation.Relation {
 	}
 	condition := selectOperands(s.Qualify, &inner, aliases)
 	rows := c.block(name, &inner)
+	// The query as a whole is no top-N, but the inner one may have a rank that the verb over does not
+	// compute, such as one that is not in the order of time. That rank still needs its limit.
 	if rows != nil && rows.Numbering != nil {
 		rows, condition = ranks.LimitBy(c.Builder, rows, clause.NewScope("", rows.Columns), condition)
 	}

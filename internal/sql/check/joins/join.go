@@ -17,12 +17,17 @@ import (
 // join, and two tables usually as a join by the key of the right one. match then looks for the time
 // bounds or the key that this kind needs, and makes the join a regular one if it finds none. Last,
 // the columns of both sides are updated to describe the results.
+//
+// In this file, an input is a table if it is Updating, and a stream otherwise. j.Filters is true for
+// a semi or an anti join.
 func Check(b *clause.Builder, q clause.Context, def *syntax.Join, left, right *clause.Input) *clause.Input {
 	earlier := len(b.Errors)
 	j := &relation.Join{
 		Type: def.Type, Alias: right.Alias, Left: clause.NewSide(left, "l_", def.Pos),
 		Right: clause.NewSide(right, "r_", def.Pos), WrittenType: def.Type,
 	}
+	// chooseKind may swap j.Left and j.Right. written keeps the order of the query, on which the
+	// order of the columns and the TTL of each side depend.
 	written := [2]*relation.Side{j.Left, j.Right}
 	on, names := using(b, def, written)
 	for _, alias := range right.Names.Tables {
@@ -40,7 +45,7 @@ func Check(b *clause.Builder, q clause.Context, def *syntax.Join, left, right *c
 	}
 
 	// A semi or an anti join starts as a regular one, but with time bounds it can be an interval
-	// join.
+	// join. mayFilterByTime counts inferred timings (see below), so match must count them too.
 	if mayFilterByTime(j, on) && prefersInterval(b, q) {
 		j.Kind, j.Infers = relation.Interval, true
 	}
@@ -85,8 +90,9 @@ func Check(b *clause.Builder, q clause.Context, def *syntax.Join, left, right *c
 // prefersInterval reports whether a join that can be an interval join or a regular one becomes an
 // interval join. Earlier releases accept such a join only with a TTL and without
 // 'weir.event_time' = 'declared', and run it as a regular join. In that case it stays a regular join,
-// or those jobs would lose their state. There is one exception: if the statement has proved invalid
-// that way, it is checked again, and b.Forms.Take is then true; see clause.StreamForms.
+// or those jobs would lose their state. There is one exception: if the statement is invalid with the
+// regular join, it is checked a second time with the interval join. b.Forms.Take returns true during
+// that second check; see clause.StreamForms.
 func prefersInterval(b *clause.Builder, q clause.Context) bool {
 	session := b.Session
 	return b.Forms.Take() || session.DeclaredTime || session.TTL == "" && clause.TTLEntries(q.Hints) == nil
@@ -148,7 +154,9 @@ func chooseKind(b *clause.Builder, j *relation.Join, def *syntax.Join, left *cla
 }
 
 // factsOf derives the facts of a join's result from those of its inputs. The result has event time
-// if both inputs have it. A join with the latest row needs it only on the left.
+// if both inputs have it. A join with the latest row needs it only on the left. A job can load the
+// result before a first lookup in it (Loadable) only if it can load both inputs. The result is never
+// Versioned, so a later join cannot read it FOR SYSTEM_TIME AS OF an event time.
 func factsOf(j *relation.Join) relation.Facts {
 	f, right := j.Left.Input.Facts, j.Right.Input.Facts
 	f.Timed = f.Timed && (right.Timed || j.Kind == relation.Latest)

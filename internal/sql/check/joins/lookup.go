@@ -17,7 +17,9 @@ import (
 // IsLookup reports whether a join queries a database for each row: it has FOR SYSTEM_TIME AS OF,
 // and its right side is a jdbc table. There is one exception, for a table whose rows come from an
 // input file in place of the database (t.File). If that table has a PRIMARY KEY (right.Updating)
-// and the left side is a stream, the join is an ordinary one with the file's rows.
+// and the left side is a stream, the join is an ordinary temporal join with the file's rows. Other
+// inputs remain a lookup, in which the file stands in for the database: a temporal join refuses a
+// right side without a key, and a table on the left unless it matches by that key.
 func IsLookup(def *syntax.Join, left, right *clause.Input) bool {
 	t := right.Table
 	if def.Right.AsOf == nil || t == nil || t.Destination == nil {
@@ -27,6 +29,10 @@ func IsLookup(def *syntax.Join, left, right *clause.Input) bool {
 }
 
 // CheckLookup checks a join for which IsLookup is true. It returns nil after an error.
+//
+// The result is a relation.Unnest, because a lookup repeats each left row for its matches, as UNNEST
+// does for the elements of an array. A later temporal join cannot read that result as its table,
+// which is why Loadable and Versioned are false.
 func CheckLookup(b *clause.Builder, q clause.Context, def *syntax.Join, left, right *clause.Input) *clause.Input {
 	earlier := len(b.Errors)
 	checkLookupClause(b, def, left, right)
@@ -60,6 +66,8 @@ func CheckLookup(b *clause.Builder, q clause.Context, def *syntax.Join, left, ri
 	r := &relation.Relation{Name: q.Name, Previously: q.Previously, Pos: def.Pos, Facts: left.Facts}
 	r.Unnest = &relation.Unnest{Parent: j.Left, Alias: right.Alias, Lookup: k, Outer: k.Outer}
 	r.Loadable, r.Versioned = false, false
+	// Unless the lookup is by the whole PRIMARY KEY (Unique), a row of a left table can have several
+	// results. Its key alone then identifies none of them, so the position of the match is added.
 	if r.Updating && !k.Unique {
 		keyByPosition(r, names.Columns)
 	}

@@ -12,6 +12,9 @@ import (
 // still know which columns identify a pair, to compare them with the PRIMARY KEY of a sink. This
 // file finds them. It labels each part of that key with a mark, an expression that is only compared
 // and never computed.
+//
+// The mark is stored in Column.FromKey, which otherwise is the expression that reads the column from
+// the record key. A column holds a part of a key if both have the same FromKey.
 
 // marked replaces the FromKey of each column by a mark that also names the side, so that equal
 // parts of the two sides stay distinct. It returns columns.
@@ -38,9 +41,9 @@ func uniqueKey(j *relation.Join) relation.UniqueKey {
 	// that is the whole key.
 	key := marked("left", j.Left.OpenParts(nil))
 	switch right := marked("right", j.Right.OpenParts(nil)); {
-	case j.Filters():
-	// Without the hidden part, a row whose key is null could not be told from an absent side.
+	case j.Filters(): // a semi or an anti join
 	case j.Type == syntax.Full:
+		// Without the hidden part, a row whose key is null could not be told from an absent side.
 		key = append(slices.Concat(key, right), relation.HiddenPart("absent side"))
 	case j.Type == syntax.Inner && j.Left.IsUniqueBy(m.left) && !j.Right.IsUniqueBy(m.right):
 		key = right

@@ -76,7 +76,8 @@ func impliedEqualities(j *relation.Join, e *expr.Expr) []relation.Comparison {
 // state.
 //
 // Without any equality, all rows have one key and meet in one subtask. If the right side is a table
-// that does not grow with a stream, it is broadcast instead, except in a full join.
+// that does not grow with a stream, it is broadcast instead. A full join cannot do that: it emits
+// the right rows that match nothing, and no subtask would see all left rows to tell which those are.
 func byEqualities(b *clause.Builder, j *relation.Join, at syntax.Pos, on []*expr.Expr, where func() []*expr.Expr) {
 	j.Kind, j.Between, j.Equal = relation.Regular, eventtime.Span{}, keyEqualities(j, on)
 	if j.Equal == nil && j.Type == syntax.Inner {
@@ -143,7 +144,11 @@ func pairCondition(b *bind.Binder, conditions []*expr.Expr) *expr.Expr {
 }
 
 // regularFacts changes f, which describes the left side, to describe the result of a regular join.
-// As in Flink, no column of that result is an event time.
+// As in Flink, no column of that result is an event time. Side.BeforeJoin keeps the removed timings
+// for analysis.FinalWindows.
+//
+// relation.Facts defines the fields of f. Updating is true for a table and false for a stream. A
+// semi or an anti join (j.Filters) only selects left rows, so its right side cannot make it grow.
 func regularFacts(j *relation.Join, f relation.Facts) relation.Facts {
 	l, r := j.Left.Input, j.Right.Input
 	for _, side := range []*relation.Side{j.Left, j.Right} {

@@ -19,9 +19,13 @@ import (
 
 // handle carries out one message of the coordinator. It ignores the messages of other attempts. An
 // error ends the connection.
+//
+// The run t is nil before the first Deploy. Its number is then 0, for which Concerns rejects every
+// message that belongs to an attempt, so t.with is never called on nil. t.end accepts nil.
 func (f *follower) handle(
 	ctx context.Context, cancel context.CancelCauseFunc, conn *control.Conn, m control.Message,
 ) error {
+	// The announcement of a commit names no attempt, so Concerns below would drop it.
 	f.node.noteAnnouncement(m)
 	t := f.current()
 	if !m.Concerns(t.number()) {
@@ -64,10 +68,11 @@ func (f *follower) handle(
 }
 
 // ended handles the End message for the run t. It returns a gracefulStop if this instance may
-// leave. An instance that is shutting down leaves at the end of any attempt. The outcome that it
-// reports is endingLeft, which says that its work is committed, if it is settled or if the
-// coordinator's release is too old to announce drains. Otherwise the outcome is endingUndrained. An
-// instance that stays acknowledges a drain with the message Ended.
+// leave. An instance that is shutting down leaves at the end of any attempt. If it is settled, it
+// reports endingLeft, which says that its work is committed, and otherwise endingUndrained. A
+// coordinator of an older release never sets End.Drained (toldOfDrains is false). The instance then
+// cannot tell a drain from a failure, and reports endingLeft. An instance that stays acknowledges a
+// drain with the message Ended.
 func (f *follower) ended(conn *control.Conn, t *attemptRun, end *control.End) error {
 	switch {
 	case end.Job != nil:
@@ -172,7 +177,7 @@ func (f *follower) mayBeLate(ctx context.Context, err error) bool {
 // ends this instance instead. The exception is an error that needs an administrator and is not
 // local to this instance: it concerns the whole job, so the coordinator must learn of it.
 func (f *follower) failed(cancel context.CancelCauseFunc, attempt record.Attempt, err error) {
-	f.node.opts.Status.NoteFailure(attempt, err, true)
+	f.node.opts.Status.NoteFailure(attempt, err, true) // true says that another attempt follows
 	if failure.IsFinal(err) && (!failure.NeedsIntervention(err) || failure.IsLocal(err)) {
 		cancel(fmt.Errorf("%w: %w", errInstance, err))
 		return

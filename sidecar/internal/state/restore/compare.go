@@ -41,7 +41,7 @@ func withoutChanges(last *checkpoint.Manifest) *ops.Comparison {
 func compareAfter(
 	ctx context.Context, s settings.Settings, catalog *checkpoint.Catalog, committed *checkpoint.Manifest,
 ) (*ops.Comparison, error) {
-	quiet := quietResolver(s, nil, catalog)
+	quiet := quietResolver(s, nil, catalog) // reading the requests needs no brokers
 	reader := requestReader{settings: quiet.Settings, catalog: catalog, ownRevision: quiet.ownRevision}
 	orders, err := reader.readOrders(ctx, committed)
 	if err != nil {
@@ -63,6 +63,7 @@ func compareAfter(
 		c.Rebuild = orders.Request.ID
 		return c, refusePostponed(&s, orders.Request, last)
 	}
+	// A start refuses a pipeline that was deployed for a rebuild which is now canceled or expired.
 	if err := refuseCanceled(ctx, catalog, orders, last.Written); err != nil {
 		return nil, err
 	}
@@ -78,6 +79,7 @@ func refusePostponed(s *settings.Settings, request *checkpoint.Rebuild, last *ch
 	if s.Cluster != nil || !request.AtHandover || last.Repair != nil || last.Written == nil {
 		return nil
 	}
+	// Waits is true if results for the topic can wait in state. Only an upsert topic has Ends.
 	holdsAppends := func(t checkpoint.WrittenTopic) bool { return t.Waits && len(t.Ends) == 0 }
 	if !slices.ContainsFunc(last.Written.Topics, holdsAppends) {
 		return nil

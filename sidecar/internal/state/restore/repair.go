@@ -96,9 +96,12 @@ func warnOfRows(s *settings.Settings, tracker *status.Tracker, topic, text strin
 }
 
 // describeOutputs returns the state of the output topics before the attempt's first write. own is
-// the attempt's revision, and list has its transitions. If one of those drops state, the upsert
-// topics may have rows that the state no longer accounts for, and the result is marked as
-// Inherited.
+// the attempt's revision, and list has its transitions.
+//
+// If a transition drops state, and the job has an upsert topic (HasEnds), that topic may have rows
+// that the state no longer accounts for. The result is then marked as Inherited, which keeps the
+// steps from merging successive changes of a row. Merged, an insertion and its deletion would cancel
+// out, and such a row would never get its tombstone.
 func describeOutputs(
 	ctx context.Context, job *repair.Job, own string, list []topology.Transition, former FormerOutputs,
 ) (*checkpoint.Written, error) {
@@ -116,9 +119,13 @@ func describeOutputs(
 }
 
 // endAtCut makes the sources stop at the cut, which is the list of offsets at which the replay ends.
-// Before that, it notes in at.Repair where the replay starts, and adapts the repair to the current
-// topics (Job.Fit). It also restores the progress of the corrections. scope limits what a rebuild
-// may change if some input is gone, and may be nil.
+// It also restores the progress of the corrections. scope limits what a rebuild may change if some
+// input is gone, and may be nil.
+//
+// The order matters. The first attempt of a replay notes in at.Repair.Starts where the replay
+// begins. Job.Fit reads Starts to learn whether input may be missing, adapts the repair to the current
+// topics, and sets the cut. skipKeptInput needs the cut, and comes last also because it changes the
+// positions from which Starts is taken.
 func (at *Point) endAtCut(ctx context.Context, job *repair.Job, scope *checkpoint.Scope) error {
 	if at.Repair.In(checkpoint.Replaying) && at.Repair.Starts == nil {
 		at.Repair.Starts = at.StartPositions()
@@ -159,7 +166,8 @@ func (at *Point) skipKeptInput() {
 	}
 }
 
-// correctorStates returns the state that the correctors of r have in m.
+// correctorStates returns the state that the correctors of r have in m. With the same name twice,
+// renamed only selects the handles of that step.
 func correctorStates(r *checkpoint.Repair, m *checkpoint.Manifest) (states []record.StateHandle) {
 	for _, c := range r.Corrected() {
 		name := correct.StateName(c.Topic)

@@ -75,9 +75,13 @@ func Compile(r *dag.Registry, spec written.Spec, resolver *schemas.Resolver) (*d
 	options := rewrite.Options{
 		NoRules: spec.NoRules, PruneState: spec.PruneState || spec.PruneTables, PruneTables: spec.PruneTables,
 	}
+	// Apply must come first, because it resets Graph.Marks and Graph.Explanation. Offer and
+	// encodeBeforeSorting read the marks, and several passes add notes to the explanation.
 	rewrite.Apply(c.graph, options)
 	shortcut.Offer(c.graph, options)
 	encodeBeforeSorting(c.graph)
+	// These compile the alternative forms of a SQL script. offerMillis comes last, because it also
+	// sets a flag in the graphs that the other two have added.
 	c.offerKeyOrder()
 	c.offerReordered()
 	c.offerMillis()
@@ -131,6 +135,7 @@ func (c *compilation) sources() {
 		if c.fileSource(path, s) {
 			continue
 		}
+		// sourceFill comes first, because it may set the default topic and format in s.
 		rows := c.sourceFill(path, &s)
 		shape, ok := c.sourceShape(path, s)
 		node := dag.SourceNode{SourceView: dag.SourceView{Name: s.Name, Topic: s.Topic, Start: s.Start, Shape: shape}}
@@ -139,6 +144,8 @@ func (c *compilation) sources() {
 		if p := c.policy(path, s.OnError, s.DeadLetter); p != nil {
 			node.OnError = *p
 		}
+		// Each of the next three calls builds on the one before. The decoding adds the fields of the
+		// schema, which the time expression may read, and a table needs the disorder of that time.
 		ok = c.sourceDecoding(path, s, &node) && ok
 		c.sourceTime(path, s.Time, &node)
 		c.sourceTable(path, s, &node)

@@ -49,8 +49,10 @@ func (c *compilation) sourceTable(path string, s written.SourceSpec, node *dag.S
 		// This runs when a subtask starts, so the needs of the readers are known. Demand.History is
 		// false if only lookups read the table, and those need no sorting.
 		source := graph.Source(name)
-		// Immediate is true if the planner lets this step work on arrival. dag/versions.go explains
-		// Versions and DatesDeletes, which serve readers such as as-of joins.
+		// Versions and DatesDeletes serve as-of joins, which need a row as it was at some time; see
+		// dag/versions.go. With ctx.Immediate, the step applies changes without waiting for the
+		// watermark. It then needs no versions, because an as-of join needs the order of time, and
+		// so reads a second, sorted run of this step (dag/sorted_copy.go).
 		return stage.NewSourceRows(ctx, stage.SourceOptions{
 			Disorder: disorder, Arrival: ctx.Immediate || !source.Demand.History,
 			Versions: source.Versions && !ctx.Immediate, DatedDeletes: source.DatesDeletes(),
@@ -65,6 +67,7 @@ func (c *compilation) sourceTable(path string, s written.SourceSpec, node *dag.S
 func (v *verbCompilation) checkTableUse(path string, o written.OperatorSpec) {
 	node := v.node
 	v.boolean(path+".table", o.Table)
+	// Only a verb with a left and a right input, such as a join, has Sides.
 	if node.Sides != nil {
 		v.checkSides(path)
 		return

@@ -62,6 +62,10 @@ func (o *OperatorNode) mayRunTwice() bool {
 
 // paceOperator decides whether o works on arrival, sorts, or runs twice. Its inputs are decided
 // already.
+//
+// The last argument of haveWaited and of choosePace is inOrder. It is false for the version that
+// serves the prompt readers. timeInputs has all inputs but the table of a lookup, which never needs
+// the order. Apart from that table, needsOrder is the same for both sides, so the left stands for both.
 func (g *Graph) paceOperator(o *OperatorNode) {
 	// Plan o once for prompt readers and once for those that need order. Both versions run only if
 	// they differ, both have readers, and running twice is harmless.

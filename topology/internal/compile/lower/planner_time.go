@@ -27,6 +27,7 @@ import (
 func (p *planner) sourceSteps(node *dag.SourceNode) {
 	p.owner = dag.Owner{Kind: dag.SourceOwner, Name: node.Name}
 	s, unchecked := p.streams[node.Name], dag.ValidateNone
+	// The topic of a table has plain rows and tombstones. Only the stage Rows turns them into changes.
 	s.shape.Table = false
 	if node.Decoding != nil {
 		s = p.decodeStep(node, s)
@@ -63,6 +64,9 @@ func (p *planner) sourceSteps(node *dag.SourceNode) {
 
 // stage moves s to the subtasks of its keys, and adds a stage of the source or operator called
 // owner. v tells which JSON values the stage validates. stamps is true if its results need stamps.
+//
+// marked and pruned both pass the optimizer's settings to the step. pruned must be the inner call,
+// so that the list of fields which a shortcut keeps replaces the list from marked.
 func (p *planner) stage(owner string, node *dag.StageNode, s *stream, v dag.Validation, stamps bool) *stream {
 	name := owner + node.Suffix
 	in := *p.move(name, s, mainRoute)
@@ -82,6 +86,9 @@ func withStamps(build dag.Builder, stamps bool) dag.Builder {
 // results adds the steps behind the verb of o. Those that it needs come in the order number,
 // sequence, batch, rows and changes. The stage Sequence keeps the due times of each key ascending
 // behind a verb that works on arrival. batch.go explains the step batch.
+//
+// prepareSequence and mergeRows configure the last step of the plan, so each must directly follow
+// the call that adds its stage. mergeRows lets the stage Rows merge several changes of a row into one.
 func (p *planner) results(o *dag.OperatorNode, s *stream) *stream {
 	// A stateless verb such as flat_map can have several results with one origin. A RowByRow verb
 	// has at most one, unless it is an UNNEST of a table (ExpandsTable). The results need numbers
@@ -97,6 +104,7 @@ func (p *planner) results(o *dag.OperatorNode, s *stream) *stream {
 		s = p.append(s, st)
 	}
 	if sequence := o.NeededSequence(); sequence != nil {
+		// The stage is needed only if a later step sorts its results, so those always need stamps.
 		s = p.stage(o.Name, sequence, s, dag.ValidateNone, true)
 		p.prepareSequence()
 	}
@@ -104,6 +112,7 @@ func (p *planner) results(o *dag.OperatorNode, s *stream) *stream {
 		s = p.stage(o.Name, o.Rows, p.batch(o, s), dag.ValidateNone, o.Out.Timed && o.Demand.Stamps)
 		p.mergeRows(o.Name)
 	}
+	// With table: false, the readers get a stream although the verb makes a table.
 	if o.Unpacks {
 		s = p.unpack(o.Name, s)
 	}

@@ -29,8 +29,9 @@ func (p *planner) decodeStep(node *dag.SourceNode, s *stream) *stream {
 		}
 
 		o.Scans = ctx.Scans
-		// The stored rows have their Kafka keys, so the source must go on using those despite its
-		// primary_key.
+		// The restore lists a table in KafkaKeys if the checkpoint has its rows under their Kafka
+		// keys, although the source has a primary_key. State and output topics downstream have those
+		// keys too, so the source must go on using them; see dag/state_forms.go.
 		if slices.Contains(forms.KafkaKeys, node.Name+stepname.Rows) {
 			o.KeepKafkaKeys()
 		}

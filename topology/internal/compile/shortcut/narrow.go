@@ -49,8 +49,9 @@ func filterInJoin(g *graph, o *dag.OperatorNode) []offer {
 	// already.
 	off := !j.followsEdits()
 	// After an edit to seats > 50, the readers get the missing pairs late, and perhaps from a
-	// backfill. The rule applies only if a backfill can compute the state of all readers again, and
-	// if no reader's results depend on when a pair arrives.
+	// backfill. So the rule applies only if a backfill can compute the state of all readers again, and
+	// if no reader's results depend on when a pair arrives. A join whose offer is off cannot form
+	// pairs again, so it needs neither test.
 	if !off && (!g.readersFollow(o) || g.seesLatePairs(o)) {
 		return nil
 	}

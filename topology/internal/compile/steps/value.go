@@ -62,7 +62,9 @@ func (t Tree) SQLType() types.Type {
 	return types.Type{}
 }
 
-// Parse returns the value of an expression whose input is unknown.
+// Parse returns the value of an expression whose input is unknown. The expression is not compiled,
+// so the general interpreter may run it. Parse and ParseFormula therefore set the parameter opaque
+// of treeOfScalar, which keeps value.total distinct from total.
 func Parse(text string) Value {
 	return Value{Text: text, Tree: treeOfScalar(expression.Parse(text), true)}
 }

@@ -23,7 +23,7 @@ type Batch struct {
 // NewBatch returns an empty Batch that is full beyond limit bytes. sources has the names of the
 // job's sources, indexed by record.Record.Source.
 func NewBatch(sources []string, limit int) *Batch {
-	const neverSpills = math.MaxInt / 4
+	const neverSpills = math.MaxInt / 4 // not MaxInt, because the buffer doubles its limit in a comparison
 	return &Batch{operator{opts: Options{Sources: sources}, held: newBuffer(neverSpills, nil, 0)}, limit}
 }
 
@@ -34,7 +34,7 @@ func (m *Batch) Hold(r *record.Record) error {
 	if err != nil {
 		return err
 	}
-	encoded := m.encode(r, always)
+	encoded := m.encode(r, always) // with always, release passes r on without comparing rows
 	if len(encoded) == len(at.value) {
 		copy(at.value, encoded)
 		return nil
@@ -84,7 +84,8 @@ func (m *changeBatch) hold(r *record.Record) (passes bool, err error) {
 		return true, nil
 	}
 
-	// combine writes to its batch only if Options.Routed is set, which it never is here.
+	// combine writes to its batch only if Options.Routed is set, which it never is here. when tells
+	// release whether to pass the change on even if its old and its new row are equal.
 	when, err := m.combine(nil, &at, r)
 	if err != nil {
 		return false, err

@@ -64,31 +64,40 @@ type Step struct {
 	// event time and by Kafka timestamps.
 	BothTimes bool
 	// Joined is true downstream of a join. A joined record carries the Kafka timestamp of just one of
-	// its two input records, so the step raises that timestamp to at least the event time.
+	// its two input records, which may be the older one. The step therefore raises that timestamp
+	// to at least the event time.
 	Joined bool
 	// Retains is true for a step that groups a stream, if nothing downstream has a TTL, a window or
-	// a lookup. It then does not matter when exactly the step removes an expired group.
+	// a lookup. It then does not matter when exactly the step removes an expired group. So after
+	// records with old event times, the step keeps its groups until their TTL has also passed on the
+	// wall clock (keyed/removal.go).
 	Retains bool
-	// Finalizes is true if the timers of the step make rows final.
+	// Finalizes is true if the timers of the step make rows final. The time at which a key expires
+	// is then part of the results, so the step adds no safety margin to it. The step also keeps its
+	// front from passing its next timer, so that later steps wait for the final rows.
 	Finalizes bool
 	// WithoutKafka is true if the records come from files or a test, and so have no time of arrival.
+	// A TTL then counts only the times of the records, even with BothTimes.
 	WithoutKafka bool
 	// Calm has, for each side of a join, the milliseconds after a change in which a row cannot
 	// become final. For the results of an aggregate, that is its TTL. A record within that time
 	// need not wait to learn whether the row is final.
 	Calm [2]int64
 	// Loads is true if the results feed the table of a lookup, whose stream waits until that table
-	// has caught up.
+	// has caught up. While the step still holds records of a backlog, it then sets Loading in its
+	// watermark. Otherwise the lookup would start before those rows have reached its table.
 	Loads bool
 	// Closes is true if the step has results that it may emit only once the watermark has passed
-	// their time, as a window has.
+	// their time, as a window has. The step then holds its front back to its watermark. Otherwise a
+	// TTL downstream could expire a key for which such a result is still to come.
 	Closes bool
 	// Settles is true if no record can be late for the step, or for a step downstream. The step may
 	// then follow the front, and so emit the last records of a quiet topic, which the watermark
 	// never passes.
 	Settles bool
 	// Merges is true if the step merges the changes that have the same due time. Its results are
-	// then correct only while all changes from one input record have one due time.
+	// then correct only while all changes from one input record have one due time. If the step must
+	// raise the due time of a record, it therefore counts the notice SplitByQuiet.
 	Merges bool
 }
 

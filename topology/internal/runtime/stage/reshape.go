@@ -22,7 +22,8 @@ func (s *State) Reshaped(inputs []*keyed.Reshaping) verb.State {
 	return &reshaped
 }
 
-// Reshape implements keyed.Reshaper.
+// Reshape implements keyed.Reshaper. It also handles the stage Merge, although Reshaped refuses that
+// for an edit: package released calls Reshape directly, to convert the rows of an earlier release.
 func (s *State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
 	in := inputs[0]
 	if s.Kind == Merge {

@@ -29,7 +29,8 @@ type lane struct {
 	flight flight
 	landed atomic.Bool
 	err    error
-	// suspect is true if the call has timed out, and its single event seems to be the cause.
+	// suspect is true if the call has timed out, and its single event seems to be the cause. The
+	// timeout then counts more towards sending that event to on_error; see limits.timedOut.
 	suspect bool
 	// size is the most events that the throttle allows in the call, and took is the call's
 	// duration.
@@ -39,7 +40,8 @@ type lane struct {
 	// (see breaker in policy.go). It stays true until a call has no more failed events than accepted
 	// ones. The calls in that period may have a control, which is a further call with arguments that
 	// are expected to work; see control.go. cleared is true if the control has passed both before
-	// and after the current call.
+	// and after the current call. The service then works, so the failed events of that call go to
+	// on_error even if the breaker would hold them back.
 	doubted, cleared bool
 	control          control
 	// guesses counts how often the lane has picked waiting items for a control; see lane.guess.
@@ -49,7 +51,8 @@ type lane struct {
 	// lane's own bounds on the next call.
 	caller *service.Caller
 	limits limits
-	// throttled is true if the throttle has kept items of the backlog out of the request.
+	// throttled is true if the throttle has kept items of the backlog out of the request. Only then
+	// can a later call be larger, so only then may a reply be discarded as described for resampled.
 	throttled bool
 	// resampled counts the replies in a row that were discarded because most of their events failed
 	// and a larger call would tell more; see applyReply.

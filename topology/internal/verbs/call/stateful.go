@@ -26,7 +26,8 @@ type stateful struct {
 	keyed *keyed.Operator
 	store *managed.Store
 	// held has the keys whose events wait in the state for a retry; see retry.go. It is nil unless
-	// the operator has the option retry.
+	// the operator has the option retry. Its methods Find, Full, Flush and HoldBack accept nil. The
+	// others are called only for a held key.
 	held *retry.Keys
 	// stopping is true after PrepareStop.
 	stopping bool
@@ -53,6 +54,7 @@ func newStateful(ctx *verb.Context, s *settings, state *managed.State) (_ verb.A
 	if o.keyed, err = keyed.New(ctx, options, o); err != nil {
 		return nil, err
 	}
+	// The argument true makes the items of one key share an entry of a request.
 	o.dispatcher, err = newDispatcher(ctx, s, o, true)
 	return o, err
 }
@@ -145,7 +147,8 @@ func (o *stateful) Poll(b *record.Batch) (worked bool, err error) {
 
 	// Retries are normally released by Advance, which the subtask does not call on a full operator.
 	// If more input is waiting, it fills the operator again at once, and the retries would starve.
-	// So they get half of the free capacity here.
+	// So they get half of the free capacity here: release fills the backlogs up to a total that is
+	// halfway between their current size and their capacity.
 	released, err := o.release(b, (o.Waiting()+o.capacity()+1)/2)
 	return worked || released > 0, err
 }
@@ -230,7 +233,7 @@ func (o *stateful) apply(e *entry, outcome *service.Outcome) error {
 
 // applyHandled finishes the events that an outcome covers, which are the first events of the entry,
 // as many as the service has handled. There is at least one. If the events were copies of ones that
-// wait for a retry, it also removes the originals from the state.
+// wait for a retry (item.lent), it also removes the originals from the state, by calling pop.
 func (o *stateful) applyHandled(e *entry, outcome *service.Outcome) error {
 	err := convert(&o.effects, outcome, o.branches)
 	switch {
@@ -312,6 +315,9 @@ func (o *stateful) applyTimer(e *entry, outcome *service.Outcome) error {
 // save applies the state and the timers of o.effects to the loaded key. If the store refuses them,
 // the error is an outcomeError, which makes the entry count as a failed call. A fatal error is
 // returned as it is.
+//
+// If the entry was sent without state, any stored state had expired by then. Store.Continue then
+// drops that state, which the key has regained by being loaded again.
 func (o *stateful) save(e *entry, event *invoke.Event) error {
 	o.store.Continue(event, e.state != nil)
 	if err := o.store.Apply(event, &o.effects); err != nil {

@@ -92,6 +92,10 @@ func (h *finalTables) endKey(c *keyed.Call, side uint8, row []byte) []byte {
 
 // noteEnd stores the end of the calm period of a row that has just changed. It deletes that entry
 // for a row that the join does not store, because it is deleted or has null in its join key.
+//
+// h.ends is true for a side with final rows, in a join that takes live records on arrival but sorts
+// a backlog. Other sides get no entries, and so put no record in doubt. The entry has the last
+// millisecond of the period, which is why 1 is subtracted.
 func (h *finalTables) noteEnd(c *keyed.Call, side uint8, e *envelope) error {
 	switch {
 	case !h.ends[side]:
@@ -130,6 +134,9 @@ func (h *finalTables) isInDoubt(c *keyed.Call, side uint8) (bool, error) {
 
 // hasLeftRow reports whether the join key has a left row whose calm period is over, if ended is
 // true. Otherwise it reports whether the key has a left row that cannot have become final yet.
+//
+// h.referrers has the left rows of a foreign-key join. It is nil in a join by primary key, where the
+// key has at most one left row, and isReferred tells whether that exists.
 func (h *finalTables) hasLeftRow(c *keyed.Call, ended bool) (found bool, err error) {
 	matches := func(row btree.Entry) (bool, error) {
 		may, err := h.mayHaveEnded(c, verb.Left, row.Key)

@@ -22,6 +22,10 @@ import (
 // the record has found no match, in place of its unmatched result.
 //
 // These rules read only the times of the records, so the order of arrival changes no result.
+//
+// In the code, c.Time is the due time of a record, and r.Timestamp is its event time. The record is
+// behind the watermark if c.Time is the later one. Its interval ends waitOf(side) milliseconds after
+// its event time. h.window is nil without final_at.
 
 // hasClosed reports whether r is behind the watermark, and due after the end of its interval.
 func (h *intervalJoin) hasClosed(c *keyed.Call, r *record.Record) bool {
@@ -37,7 +41,8 @@ func (h *intervalJoin) mayMissMatches(r *record.Record, due int64) bool {
 
 // lateOnArrival reports whether r, whose join key is not null, is late before it looks for matches.
 // Either its interval has closed, or a record that it should have matched may already have been
-// emitted as unmatched.
+// emitted as unmatched. standsAlone(side, 0) tells whether the join emits a record of that side
+// that has 0 matches.
 func (h *intervalJoin) lateOnArrival(c *keyed.Call, r *record.Record) bool {
 	return h.hasClosed(c, r) || h.mayMissMatches(r, c.Time) && h.standsAlone(1-r.Side, 0)
 }

@@ -45,7 +45,10 @@ func newOutput(ctx *verb.Context, j *join) *output {
 	return o
 }
 
-// show sets what expressions see. result has the key and the timestamp of the result.
+// show sets what expressions see. result has the key and the timestamp of the result. In a broadcast,
+// that key only names a replica, so expressions see the key of the left row instead. o.result gets an
+// empty value, because step.Project would skip a nil one as a tombstone. watchPair updates
+// hasMatched.
 func (o *output) show(result *record.Record, pair [2]half) {
 	o.watchPair(&pair)
 	var sides [2]*record.Record

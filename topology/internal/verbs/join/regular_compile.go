@@ -51,6 +51,9 @@ func (c *compiler) regular(two *verb.TwoInputs) {
 // A TTL that already covers that time stays. If the rows can change at any time until a final
 // change ends them, the TTL applies only to final rows (State.FinalTTL). In the other cases the TTL
 // is raised or removed, with a warning.
+//
+// FinalAfter of a side is the age after which its rows no longer change, or 0 if there is no such
+// age. Shape.Final is true if the side sends final changes.
 func (j *join) outlastChanges() (warnings []string) {
 	for side, name := range sideNames {
 		ttl, final := j.TTL[side], j.sides[side].FinalAfter
@@ -75,6 +78,7 @@ func (j *join) outlastChanges() (warnings []string) {
 // finalAfter returns the age after which no result of the join changes, or 0 if there is no such
 // age (verb.TwoInputs.FinalAfter). A pair is final once either row has expired. A result without
 // the other side, such as that of an unmatched row, is final only once its own row has expired.
+// State.counts tells whether the rows of a side can have such a result.
 //
 // In the order of arrival, no age is safe. Each subtask then takes its clock from the records that
 // it has seen, so a reader's clock can be ahead by any amount.

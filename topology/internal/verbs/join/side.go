@@ -34,7 +34,9 @@ type sideStep struct {
 	prefix []byte
 	// replicas has the join keys of a broadcast, and is nil otherwise.
 	replicas [][]byte
-	// pairing is set if the step computes the key of a lookup.
+	// pairing is set if the step computes a lookup key, which the optimizer has derived from join.on.
+	// That happens only in a broadcast, which has no key expression, so key is then nil. KeepsOrder
+	// is true if the lookup has lanes.
 	pairing *pairing.Evaluator
 	// out collects the results of the current batch.
 	out []record.Record
@@ -89,7 +91,8 @@ func (s *sideStep) Process(b *record.Batch) error {
 
 // Advance implements verb.Timed for the table of a join with at: latest. The stream must wait for
 // that table while it reads its initial rows (w.Loading), but never for its event time. So the
-// table's watermark is moved to the end of time.
+// table's watermark is moved to the end of time. Only a side for which verb.TwoInputs.Watermarks is
+// set gets this call.
 func (*sideStep) Advance(w record.Watermark, _ *record.Batch) (verb.Progress, error) {
 	w.Time, w.Front = record.EndOfTime, record.LastFront()
 	return verb.Progress{Watermark: w}, nil
@@ -111,7 +114,8 @@ func (s *sideStep) streamRecord(b *record.Batch, r *record.Record) error {
 // another one. A final change goes to the join key of its row.
 //
 // If the key expression fails for a row, the row counts as absent. The error is held until the
-// checkpoint, and is cancelled if the row changes before then; see package failing.
+// checkpoint, and is cancelled if the row changes before then; see package failing. Retract cancels
+// the error of the old row, and Begin names the new row for the error that tableChange returns.
 func (s *sideStep) tableChange(b *record.Batch, r *record.Record) error {
 	before, after, err := change.Rows(r.Value)
 	if err != nil {

@@ -181,7 +181,8 @@ func readFanOutTag(tag []byte) (cause record.Record, next []byte) {
 }
 
 // leftChange stores or deletes a left row, and sends its result. A row whose foreign key is null
-// (nullKey), or contains a null (nullPart), matches nothing, and is therefore not stored.
+// (nullKey), or contains a null (nullPart), matches nothing, and is therefore not stored. Earlier
+// releases let a key with a null part match, so their state may have such a row, which is deleted here.
 func (h *foreignKeyJoin) leftChange(c *keyed.Call, r *record.Record, e *envelope) (err error) {
 	pair, update := [2]half{verb.Left: e.own()}, stage.Update{Ends: e.row == nil, Move: e.move}
 	if e.nullKey { // an empty update.Owner stands for the null key
@@ -279,6 +280,7 @@ func (h *foreignKeyJoin) send(
 	}
 	h.buf = update.Append(h.buf[:0])
 	result.Value = format.Copy(c.Batch, h.buf)
+	// passAs emits the record of the call, with its own due time. A timer has no such record.
 	if h.Ordered && !h.inTimer {
 		passAs(c, r, &result, result.Value)
 	} else {

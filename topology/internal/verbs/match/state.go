@@ -64,8 +64,9 @@ func (s *State) steps() rowpattern.Pattern {
 // warn of edits that could lose or repeat such records.
 func (s *State) Waiting() ordering.Waiting { return ordering.Always.If(!s.Arrival) }
 
-// Closes reports whether a record from before the watermark would give wrong results.
-// dag.OperatorNode.Closes and inspect.ClosesTime test for this method.
+// Closes reports whether a record from before the watermark would give wrong results. If so, the
+// planner makes the operator always wait for the watermark (dag.OperatorNode.Closes). A restore also
+// refuses its state after an edit that could deliver such a record (inspect.ClosesTime).
 func (s *State) Closes() bool { return !s.Arrival }
 
 // Tables implements verb.State.
@@ -83,7 +84,8 @@ func (s *State) Reshaped(inputs []*keyed.Reshaping) verb.State {
 	return &reshaped
 }
 
-// Reshape implements keyed.Reshaper. Only the queue has input rows.
+// Reshape implements keyed.Reshaper. Only the queue has input rows. They are plain rows and not
+// changes of a table, which the argument false tells Records.
 func (*State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
 	return inputs[0].Records(false).Migration(nil)
 }
@@ -126,7 +128,8 @@ func (s *State) render(stored verb.Entry, _ verb.GroupValues) (_ verb.Rendered, 
 	return verb.Rendered{JSON: text}, err
 }
 
-// render returns the value of a cell as JSON. A value that is out of range is {"error": "…"}.
+// render returns the value of a cell as JSON. A value that is out of range is {"error": "…"}. A cell
+// that an edit has added after the run started (unknown) has no value, and is shown as null.
 func (c Cell) render(cell []byte) (text []byte, err error) {
 	codec, err := newCellCodec(c)
 	if err != nil || string(cell) == unknown {

@@ -30,6 +30,8 @@ type keeper struct {
 	before, after []byte
 }
 
+// newKeeper returns a keeper whose codec does not normalize, and so leaves the members of an object
+// in their order.
 func newKeeper(r *ranking, table verb.Table) *keeper {
 	h := &keeper{ranking: r, table: table, open: newOpenLists(packed.NewCodec(r.ctx.Output, false))}
 	if r.ctx.NetColumns != nil {
@@ -43,8 +45,9 @@ func newKeeper(r *ranking, table verb.Table) *keeper {
 // Ahead implements step.Ahead.
 func (h *keeper) Ahead(records []record.Record) int { return h.table.Warm(records, h.ctx.Group) }
 
-// Timer implements keyed.Handler for the timers that an edit sets. For renumberTag, load does all
-// the work. For stage.ResendTag, the rows of the list are emitted again.
+// Timer implements keyed.Handler for the timers that an edit sets. renumberTag follows an edit of
+// top.row_key, and load then does all the work. For stage.ResendTag, the rows of the list are
+// emitted again.
 func (h *keeper) Timer(c *keyed.Call, tag []byte) error {
 	entry, err := h.load(c)
 	if err == nil && len(entry) > 0 && string(tag) == stage.ResendTag {
@@ -125,8 +128,10 @@ func (h *keeper) offer(c *keyed.Call, r *record.Record) error {
 	row := h.open.addRow(&h.offered, r)
 	size := h.addUpdates(l, r, row, l.count-beaten+1)
 	l.insert(row, beaten, h.n)
+	// sendPositions makes its results no earlier than this, so that they follow those they replace.
 	l.slots.changed = max(l.slots.changed, c.Time)
 	// If the results carry their old rows, Finish may wait for further records, and merge updates.
+	// Defer reports whether r stays valid until then. It gets the memory that this record has added.
 	if h.ctx.OldRows && c.Defer(size+len(h.open.memory)-used) {
 		return nil
 	}

@@ -41,6 +41,9 @@ func (s *State) UnpackRows(groups int) *Unpacker {
 // UnpackKept returns an Unpacker for state that Weir 0.4.0 (commit d4beb77) wrote. In that release,
 // the packed lists of a top could also serve as the stored table of the step that reads it. The
 // Unpacker makes that table, or the trees of the top if keys is empty.
+//
+// For lists of one row (SameKeys), the readers in that release got nested objects with sorted
+// members. The codec then sorts them too, so that a retracted row equals the one that they got.
 func (s *State) UnpackKept(keys RowKeys, groups int) *Unpacker {
 	codec := packed.NewCodec(s.Input.Writer().Schema(), keys == SameKeys)
 	return &Unpacker{unpack: codec.AppendJSON, keys: keys, groups: groups}
@@ -78,7 +81,8 @@ func (u *Unpacker) Entries(stored keyed.Entries) keyed.Entries {
 
 // withCell replaces a list by its cell, and returns any other entry as it is. It gets only lists of
 // Weir 0.4.0, whose first byte is the number of rows. The cell has no cutoff, because a packed list
-// stores none. So the next row is compared with the last one of the tree.
+// stores none. So the next row is compared with the last one of the tree. A cell says "no cutoff" by
+// having the same number for its current rows and for the rows that were ever added (addedAt).
 func withCell(e verb.Entry) verb.Entry {
 	if e.Table == listsTable && len(e.Value) > 0 {
 		count := uint64(e.Value[0])
@@ -115,7 +119,8 @@ func (u *Unpacker) Rows(list verb.Entry, visit func(verb.Entry) error) error {
 	return nil
 }
 
-// asTree returns the only node of a tree with unpacked rows.
+// asTree returns the only node of a tree with unpacked rows. Each key ends with a sequence number,
+// as in lists.enter, so that rows with equal ranks and origins stay apart.
 func asTree(list verb.Entry, rows []candidate) verb.Entry {
 	var entries []btree.Entry
 	for i, c := range rows {

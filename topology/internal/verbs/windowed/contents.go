@@ -27,15 +27,18 @@ type contents struct {
 	schema       row.Schema
 	arguments    *accumulate.Arguments
 	accumulators *accumulate.Accumulators
-	formulas     *accumulate.Evaluator
-	distinct     []*distinct
+	// formulas computes the fields of a row from the results of the accumulators. The caller of
+	// newContents sets it.
+	formulas *accumulate.Evaluator
+	distinct []*distinct
 	// call and values are the call and the aggregates' arguments of the last Read. order holds the
 	// method value w.position, so that it is not allocated for each record.
 	call   *keyed.Call
 	values []row.Value
 	order  func() []byte
 	// isPartial is true if the last Read was of a partial result from pre-aggregation.
-	// partial is then its value.
+	// partial is then its value, which Add merges into the cell. An operator with distinct fields
+	// never gets one, because compileCombiner refuses those fields.
 	partial   []byte
 	isPartial bool
 	// merged is the accumulator of the next result. It is empty until the first Merge.
@@ -70,7 +73,8 @@ func newContents(ctx *verb.Context, columns accumulate.Columns, s *State) (*cont
 	return w, nil
 }
 
-// position returns bytes that sort the records of a window by due time and origin.
+// position returns bytes that sort the records of a window by due time and origin. Only functions
+// that depend on the order of the records, such as first, ask for them.
 func (w *contents) position() []byte {
 	w.buf = w.call.Origin(record.AppendTime(w.buf[:0], w.call.Time))
 	return w.buf

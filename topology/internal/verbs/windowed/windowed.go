@@ -62,6 +62,10 @@ func Extend(v verb.Verb) verb.Verb {
 
 // compile compiles an aggregate that has a window. With emit: every_update, the window is
 // provisional: it emits a row after each record, and not only when it closes.
+//
+// Sessions and provisional windows are Ordered: they buffer whole input records in state, to process
+// them by due time. Their State therefore describes the input's format and columns, and they cannot
+// declare OnlyExpressions, the promise that the input is read through expressions alone.
 func compile(c *verb.Compiler) verb.Compiled {
 	checkArguments(c)
 	columns, results := accumulate.Compile(c, c.Args.Get("aggregate"), window.Columns()...)

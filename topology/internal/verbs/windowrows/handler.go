@@ -90,6 +90,8 @@ func newOperator(h *handler) (verb.Operator, error) {
 		return nil, err
 	}
 
+	// Each result is a new record, so the queue need not store the internal headers of the changes.
+	// NewValues lets it drop them.
 	ordered, err := keyed.New(h.ctx, keyed.Options{Ordered: true, NewValues: true}, h)
 	return &operator{Operator: ordered, handler: h}, err
 }
@@ -130,6 +132,8 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 		return err
 	}
 
+	// Only the new row can be at fault. If remove fails, the state is broken, so step.Fatal ends the
+	// attempt instead of applying on_error.
 	if before != nil {
 		if err := h.remove(c, r, before); err != nil {
 			return step.Fatal(err)
@@ -250,6 +254,8 @@ func (h *handler) emit(c *keyed.Call, w window.Bounds) (paused bool, err error) 
 		}
 	}
 
+	// The scan needs no lower bound, because windows.leave has dropped the rows before w.Start when
+	// the earlier windows closed.
 	err = h.rows.scan(c, from, w.End, func(e btree.Entry) (bool, error) {
 		copies, row, err := readCounted(e.Value)
 		if err != nil {

@@ -101,8 +101,8 @@ func (p *progressStore) store() error {
 
 // Refills reports whether the operator may start empty after an edit, and get its rows from a
 // backfill. s describes the state before the edit, and the parameter now the state after it. Both
-// must have the same windows, and those must not be sessions: the bounds of a session also depend
-// on rows that the table has since deleted.
+// must have the same layout of the state tables (Form) and the same windows. Those must not be
+// sessions: the bounds of a session also depend on rows that the table has since deleted.
 func (s *State) Refills(now verb.State) bool {
 	is, ok := now.(*State)
 	return ok && is.Form == s.Form && is.Window == s.Window && !s.Window.Sessions()
@@ -149,6 +149,8 @@ func (m *emptying) read(e verb.Entry) (value []byte, keep bool, err error) {
 		}
 
 		m.first = min(m.first, due-m.Wait)
+		// r is nil for a timer. A timer is set ahead of the input, so unlike a change it does not
+		// show how far the input has got.
 		if r != nil {
 			m.last = max(m.last, due-m.Wait)
 		}
@@ -183,7 +185,11 @@ func (m *emptying) check() error {
 		return err
 	}
 
+	// The earliest window with rows to emit may end before reached, if its timer still waits.
+	// Otherwise it is the first open window, which a waiting change may affect whatever its due time.
+	// A sealed window has no rows to emit. MinTime applies if no progress has been stored yet.
 	first := max(min(m.first, m.progress.reached), m.progress.sealed, record.MinTime)
+	// The input has got as far as the watermark (reached) or the latest waiting change (last).
 	if grid.FirstOf(first).End <= max(m.last, m.progress.reached) {
 		return m.closing
 	}

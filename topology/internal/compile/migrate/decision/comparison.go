@@ -23,9 +23,12 @@ type Comparison struct {
 	Before, Now *blueprint.Blueprint
 	// Stored is Before without the last pass of package match, which follows renamed columns into
 	// the arguments and keys of aggregates. If p was renamed to price, Stored has sum(p), and
-	// Before has sum(price).
+	// Before has sum(price). Use Before to decide whether state fits, and Stored where the column
+	// names must be those of the old pipeline, as when an input is traced back to its sources.
 	Stored *blueprint.Blueprint
-	// RespelledKeys is true if a key of Now is a stored key in another spelling.
+	// RespelledKeys is true if a key of Now is a stored key in another spelling. Two
+	// spellings can differ in how they turn a value into bytes, so package rules then checks that
+	// operators which share a key agree on that (SharedKeysHaveOneForm).
 	RespelledKeys bool
 	// Pairs has an element for each step of Now. List has their transitions in the same order,
 	// until package recompute adds those of sorted copies and of removed steps.

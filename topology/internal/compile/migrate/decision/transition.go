@@ -50,8 +50,11 @@ type History struct {
 	// Broken lists the rules that the edit breaks, even if a later phase has avoided the loss.
 	Broken []Rule
 	// Remarked is true if the reason says more than "its state is restored", as after a rename.
+	// Package explain then does not report the step as unchanged.
 	Remarked bool
-	// GivenUp is true after Transition.GiveUp.
+	// GivenUp is true after Transition.GiveUp, which replaces the first verdict on the step by a loss
+	// with another cause. It affects only messages: the step gets no advice to keep its event time,
+	// and a backfill that computes the step does not quote the reason of the loss.
 	GivenUp bool
 	// ApartFromPairs is for a join that has lost its state only because of how it matches left and
 	// right rows (pairs). It is the transition that the join had before that loss. Suppose that an

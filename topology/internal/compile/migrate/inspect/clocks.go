@@ -32,6 +32,9 @@ func HasTTL(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
 // KeysExpire reports whether o has a TTL and is one of two kinds of operator: an aggregate over a
 // stream, or a top with the option "output: rows". o.State is set only for the first kind, and
 // o.State.Life is then its TTL.
+//
+// Use HasTTL for a TTL of any verb. KeysExpire is for the edits that add or remove the stage Rows
+// of one of these two operators, for which the comparison has special rules.
 func KeysExpire(o *blueprint.OperatorBlueprint) bool {
 	ranking := TopOf(o)
 	return o.State != nil && o.State.Life != nil || ranking != nil && ranking.HasTTL()
@@ -66,7 +69,8 @@ func ComparesTimes(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) boo
 // ContinuesFromKafkaTime reports whether a source that gains event time can continue its clock from
 // the Kafka timestamps that it has reached. Records with earlier event times are then behind that
 // clock, so the source must feed no step for which they can be late, such as a window. It must also
-// have time.invalid: keep, which passes on a record without a valid time.
+// have time.invalid: keep, which passes on a record without a valid time. These two conditions
+// mark a source whose event time serves only TTLs.
 func ContinuesFromKafkaTime(now *blueprint.Blueprint, source string) bool {
 	g := blueprint.GraphOf(now)
 	if g == nil {

@@ -58,6 +58,10 @@ func WaitingIn(r *dag.Registry, b *blueprint.Blueprint, name string) ordering.Wa
 
 // WaitsBehind reports whether results of an operator of b may wait for the watermark in a step
 // downstream. They may in any step with a sorted copy (Copied).
+//
+// WaitingIn can return Always for a step that takes its input on arrival (Step.Arrival), because
+// the step may hold records for another reason, as an over with lead does. Such a step does not
+// sort its input, and so does not count here.
 func WaitsBehind(verbs *dag.Registry, b *blueprint.Blueprint, operator string) bool {
 	return slices.ContainsFunc(b.Operators, func(o blueprint.OperatorBlueprint) bool {
 		waits := o.Copied || WaitingIn(verbs, b, o.Name) != ordering.Never && !o.Step.Arrival

@@ -61,7 +61,9 @@ func chooseShortcuts(p *physical.Plan, list decision.List, mayStart bool) {
 }
 
 // KeepStars makes p take the stored stars that go on, if there are any. Unlike other shortcuts, a star
-// changes the records between the steps, so its in-flight records fit only such a plan.
+// changes the records between the steps, so its in-flight records fit only such a plan. The restore
+// therefore calls KeepStars before it looks for the destinations of those records. chooseShortcuts
+// runs later, and replaces this choice with the complete one.
 func KeepStars(p *physical.Plan, list decision.List) {
 	var kept dag.Shortcuts
 	for i := range list {
@@ -87,8 +89,9 @@ func startsEmpty(list decision.List, l *star.Layout) bool {
 			return false
 		}
 		stored := t.Checkpoint.Plan
-		// A step may get such records if the checkpoint has any in-flight records, no backfill
-		// computes the step again (NotRecomputable), and the stored step was not part of a star.
+		// A step may get such records if the checkpoint has any in-flight records, and the stored step
+		// was not part of a star. A step that a backfill computes again gets none, because the scan
+		// replaces them. For every other step, ComputedAs returns NotRecomputable.
 		getsRecords := stored.InFlight && t.ComputedAs() == action.NotRecomputable && blueprint.StarOf(stored, t.From) == nil
 		return t.Continues() || getsRecords
 	})

@@ -45,7 +45,10 @@ type planner struct {
 }
 
 // Plan adds the actions for the records that wait in stored steps. It needs the final verdict on
-// the state of each step.
+// the state of each step. The graph is nil if the new blueprint was parsed, and not compiled.
+//
+// guardNewReaders must follow convertQueues, because it also guards the queues that convertQueues
+// has handed from a removed stage to another step.
 func Plan(c *decision.Comparison) {
 	r := planner{before: c.Before, now: c.Now, graph: blueprint.GraphOf(c.Now), list: c.List, stored: c.Stored}
 	if r.graph != nil {
@@ -89,6 +92,8 @@ func (r *planner) convertQueues() {
 		case r.isAffectedStage(t):
 			r.planOrderStage(t)
 		// No TTL makes records wait here, but some may remain from an earlier edit; see arrival.go.
+		// QueuesOnlyBacklog selects the steps that take records on arrival, and store input records
+		// nowhere but in their queue.
 		case !r.queuesBacklog(t.From):
 			if !t.Empty && r.pairOf(t).QueuesOnlyBacklog() {
 				convertOwnRecords(t, r.leftovers(t))
@@ -182,8 +187,9 @@ func (r *planner) planRecords(from, to *decision.Transition) *action.WaitingReco
 	if !isBacklog {
 		stored = r.sortedRecords(was, is, input)
 	}
-	// drains is true for an aggregate that queues nothing for a TTL, and so processes the records at
-	// once. Moves asks the restore to put them into a new queue.
+	// drains is true for an aggregate that never queues records itself, because it has no TTL in event
+	// time. It processes all records that the restore gives it at the start, before any new record.
+	// Moves tells the restore that the stored queue is dropped, so that the records need a new one.
 	drains := inspect.DrainsAtOnce(is)
 
 	w := &action.WaitingRecords{Step: from.Source(), Changes: stored.Changes, Moves: from != to || drains}
@@ -229,14 +235,16 @@ func (r *planner) matchColumns(
 ) {
 	was, is := r.before.Operator(from.From), r.now.Operator(to.To)
 	// If the input is a part of the state's description, package verbstate has compared it already.
+	// The exception is a step that stores input records only in its queue (QueuesOnlyBacklog). That
+	// queue is usually empty, so the decision is left to this package.
 	judged := from == to && inspect.DescribesInput(was) && inspect.DescribesInput(is) &&
 		!r.pairOf(from).QueuesOnlyBacklog()
 	// Format is empty for a join or a merge, whose backlog has no description of its columns.
 	if stored.Values.Format != "" && !judged {
 		w.Columns, w.Obstacle = r.conversionOf(r.before.Operator(stepname.Owner(to.From)), is, stored, input)
 	} else if inspect.ShowsNoStoredRow(r.now, is) {
-		// This is a top whose state migration converts the waiting records too, so only the obstacle
-		// is needed here.
+		// This is a top whose stored rows never reach a reader again. The migration of its state
+		// converts the waiting records too, so only the obstacle is needed here.
 		_, w.Obstacle = r.conversionOf(was, is, stored, input)
 		// Partial lists the retyped columns in which that migration would replace a value by null if
 		// the value does not fit the new type.
@@ -254,7 +262,7 @@ func (r *planner) usesTimes(o *dag.OperatorNode) bool {
 }
 
 // hasOrderedReader reports whether the results of an operator wait for the watermark in another
-// one.
+// one. Closes is true for an operator in which the watermark alone causes results, such as a window.
 func (r *planner) hasOrderedReader(operator string) bool {
 	return slices.ContainsFunc(r.graph.Operators, func(o dag.OperatorNode) bool {
 		return (waitsForWatermark(&o) || o.Closes()) && blueprint.Reaches(r.now, operator, o.Inputs())
@@ -301,6 +309,7 @@ func (r *planner) conversionOf(
 	// The columns exist, but must also mean the same. One of three proofs is enough: they have the
 	// same values in terms of the sources, the same steps compute them, or this operator and the
 	// steps downstream are unchanged, and so treat the records as the old pipeline would have.
+	// The first proof is tried only for a stream, and not for the changes of a table (stored.Changes).
 	continues := !stored.Changes && continuesRecords(p, columns, read)
 	// The conversion handles another precision of a timestamp (Casts), so the comparison ignores
 	// it.
