@@ -27,7 +27,7 @@ type stateful struct {
 	store *managed.Store
 	// held has the keys whose events wait in the state for a retry; see retry.go. It is nil unless
 	// the operator has the option retry. Its methods Find, Full, Flush and HoldBack accept nil. The
-	// others are called only for a held key.
+	// others are reached only if that option is set.
 	held *retry.Keys
 	// stopping is true after PrepareStop.
 	stopping bool
