@@ -28,7 +28,7 @@ func attachAsync(s *Subtask, i int) {
 
 // announceStop tells c that the final barrier is on its way. That barrier cannot overtake records,
 // so it would be stuck behind those that a full step does not take. A step with the method
-// PrepareStop therefore ends its retries, and lifts its limit on the records that wait for one.
+// PrepareStop therefore ends its retries, and lifts its limit on the records awaiting a retry.
 func (c *chain) announceStop(cp *checkpoint) {
 	c.final = cp
 	if o, ok := c.async.(interface{ PrepareStop() }); ok {
@@ -72,7 +72,8 @@ func (c *chain) noteAnswered() {
 func (c *chain) asyncBusy() bool { return c.async != nil && c.async.Waiting() > 0 }
 
 // awaitsOutage reports whether the asynchronous step of c has unfinished work that waits for a
-// service that is unavailable.
+// service that is unavailable. The checkpoint reports that (Report.ServiceDown). The coordinator then
+// does not pause the sources to get a settled barrier, because no pause could end that work.
 func awaitsOutage(s *Subtask, c *chain) bool {
 	if !c.asyncBusy() {
 		return false
@@ -120,6 +121,7 @@ func poll(s *Subtask, c *chain) (worked bool, err error) {
 		return err
 	})
 	if err == nil && worked {
+		// A reply can give the step new due work, so a job with finite input must not count it as done.
 		st.settled = false
 		s.activity.read(s.seen) // the results and the changed state need a checkpoint
 		err = s.emit(i, &st.owed)
@@ -131,7 +133,8 @@ func poll(s *Subtask, c *chain) (worked bool, err error) {
 }
 
 // overtakeAsync adds the unfinished records of the asynchronous step of c to a checkpoint. They are
-// older than those in the replay queue and the inputs, so the caller adds these afterwards.
+// older than those in the replay queue and the inputs, so the caller adds these afterwards. The
+// records are in no channel (NoEdge), so this subtask is both their sender and their receiver.
 func overtakeAsync(cp *checkpoint, c *chain, subtask int) {
 	if !c.asyncBusy() {
 		return

@@ -82,6 +82,7 @@ func (t *tableScan) flush() error {
 	}
 	st := &t.subtask.opts.Plan.Steps[t.step]
 	c := t.subtask.chains[st.Chain]
+	// The rows of another scan may be passing through this table. The flag must then stay set.
 	nested := c.scanning
 	c.scanning = true
 	err := t.follow(st.Backfill.Routes, &t.rows)
@@ -174,7 +175,7 @@ func isGuarded(route backfill.Route) bool {
 // delete the row of the other. A guard therefore passes only keys in the notation of the table's
 // rows. A subtask without rows uses the notation of guard.Example.
 func (t *tableScan) mayDelete(key []byte, guard backfill.Guard) bool {
-	known := t.notations
+	known := t.notations // a copy, so that the example does not become one of the table's notations
 	if len(known) == 0 && guard.Example != "" {
 		known.Add([]byte(guard.Example))
 	}

@@ -21,6 +21,11 @@ import (
 // their operators.
 
 // New builds the operators of a subtask.
+//
+// The order of its calls matters. The chains come first. The watermarks precede the steps, whose
+// operators get the source clock. Restored records and errors are given to the steps once those
+// exist. The gate replaces Options.Source last, because it would hide the optional interfaces, such
+// as limitedSource, for which the earlier calls test the source.
 func New(o Options) (*Subtask, error) {
 	s := &Subtask{opts: o, positions: o.Positions, rereads: rereads{left: o.Rereads}}
 	if o.Now == nil {
@@ -35,7 +40,8 @@ func New(o Options) (*Subtask, error) {
 	s.reporter = newReporter(&s.opts)
 	s.activity.awoke = s.reporter.awoke
 	// After a restore of in-flight records, no source is read until all subtasks have processed
-	// theirs (Options.Paused). This subtask must therefore report when it has done so.
+	// theirs (Options.Paused). This subtask must therefore report when it has done so, and untold
+	// is true until then.
 	s.pause.untold, s.pause.replayed = o.Paused, s.reporter.replayed
 	s.pause.lasts.Store(o.Paused)
 	s.gate = newGate(o.Source, o.Plan)
@@ -79,6 +85,7 @@ func buildChains(s *Subtask) {
 	}
 	for _, c := range s.chains {
 		if len(c.inputs) > 0 {
+			// Each barrier begins aligned. overtake.go makes a single one unaligned.
 			c.aligner = barrier.NewAligner(len(c.inputs), barrier.Aligned)
 		}
 	}
@@ -199,7 +206,7 @@ func buildStep(s *Subtask, i int, st topology.Step) (err error) {
 		Owns:       func(g record.KeyGroup) bool { return int(s.opts.Plan.Owners[g]) == s.opts.Index },
 		Now:        s.operatorNow,
 		Sources:    sources,
-		Fronts:     true,
+		Fronts:     true, // each watermark comes with a record.Front, so operators may sort a backlog
 		Aligned:    s.opts.Alignment.never(),
 		Remote:     len(s.leaving) > 0,
 		Scans:      &s.scans,

@@ -26,7 +26,7 @@ type chain struct {
 	// sink is nil unless the chain writes to an output.
 	sink Sink
 	// first is when the barrier being aligned arrived on its first input, or zero outside an
-	// alignment.
+	// alignment. It measures how long the alignment takes.
 	first time.Time
 	phase phase
 	// passing is the checkpoint of the phase passingBarrier, and step is the index in steps of the
@@ -37,12 +37,17 @@ type chain struct {
 	// settled barrier. Each barrier then waits for the due work of the chain.
 	settles bool
 	// unsettled is true if the next barrier to pass has left unfinished work behind, here or upstream.
+	// That barrier does not release what netted and tombstones hold, and goes on marked as unsettled.
 	unsettled bool
-	// catchingUp is true within a call that does due work for the passing barrier. caughtUp is true
-	// once the barrier has stopped waiting for the due work of the step that it passes next.
+	// catchingUp is true within a call that does due work for the passing barrier. Unlike pending
+	// output, the results of that work may wait in the replay queue for capacity; see flushing.
+	// caughtUp is true once the barrier has stopped waiting for the due work of the step that it passes
+	// next. Only then does that step emit its pending output.
 	catchingUp, caughtUp bool
-	netted               []*nettedOutput
-	tombstones           tombstoneHolders
+	// netted and tombstones hold the rows and the tombstones of the chain's outputs that wait for a
+	// settled barrier (netted.go, tombstones.go).
+	netted     []*nettedOutput
+	tombstones tombstoneHolders
 	// ahead is the replay queue, which comes before anything that the inputs deliver. It holds the
 	// restored in-flight records, and records whose results found no capacity. Their memory is never
 	// reused, because an unaligned barrier shares it with its checkpoint.
@@ -105,7 +110,8 @@ const (
 	blockedByState
 	// blockedByCalls means that the asynchronous step has as many unfinished records as it may have.
 	blockedByCalls
-	// blockedByRetry means that a step has asked for a retry. It is the last reason to be checked.
+	// blockedByRetry means that a step has asked for a retry. It is checked last, because
+	// mayReplay takes it to mean that no other reason holds.
 	blockedByRetry
 )
 

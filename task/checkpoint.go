@@ -24,6 +24,7 @@ type checkpoint struct {
 	// durable is closed once the state is persisted. It is nil unless Options.Synchronous is set.
 	durable chan struct{}
 	// idle is true if the subtask has read no record between the previous barrier and this one.
+	// While all subtasks report that, the coordinator can skip checkpoints.
 	idle bool
 	// settled is true if no work at all is left, and results counts the records written up to the
 	// barrier. They become Report.Settled and Report.Results.
@@ -43,10 +44,13 @@ type checkpoint struct {
 	overtaking bool
 	overtaken  []Overtaken
 	// leavesResults is true if the barrier has passed a step whose results were due or being computed.
+	// Such a barrier normally does not raise the watermark of a topic that the job reads back
+	// (flushes.go).
 	leavesResults bool
 	// patience is the timer of the alignment timeout, or nil if there is none.
 	patience *time.Timer
 	// patient is true if the coordinator has asked for a settled barrier (record.Barrier.Settle).
+	// If that barrier still leaves rows in a netted output, the output counts a notice.
 	// settlesAll is true if the barrier waits for the due work of every chain (settle.go).
 	patient, settlesAll bool
 	// settleBy is when the barrier stops waiting for due work.
@@ -95,7 +99,7 @@ func (s *Subtask) passOn(c *chain) (worked bool, err error) {
 		return true, replayAtBarrier(s, c)
 	case c.awaitsReplies():
 		return false, nil
-	case awaitsStore(s, c):
+	case awaitsStore(s, c): // never true if s.time is nil, because there is no due work then
 		s.time.wakeAt(c.passing.settleBy)
 		return false, nil
 	}
@@ -199,6 +203,8 @@ func (s *Subtask) handOver() {
 		if cp.durable == nil {
 			continue
 		}
+		// The subtask is about to block, so it sends all open batches, as it does when idle (true).
+		// Otherwise other subtasks would have to wait for those records.
 		flushEdges(s.edges, true, s.opts.Now)
 		select { // all chains are past the barrier; sending to other subtasks and to Kafka continues
 		case <-cp.durable:

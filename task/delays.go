@@ -57,7 +57,8 @@ func (u *unfinished) noteState(n record.CheckpointID, i int, st *step) {
 }
 
 // ttlSorter is an operator in which records can wait to be sorted by time for a TTL. WaitingSince
-// returns the value for Delay.Since, and must be called at every barrier.
+// returns the value for Delay.Since. It must be called at every barrier, because each call also
+// notes that the records queued since the previous call were first stored by this checkpoint.
 type ttlSorter interface {
 	WaitingSince(barrier record.CheckpointID) record.CheckpointID
 }

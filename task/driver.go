@@ -19,6 +19,8 @@ func Drive(s *Subtask) Driver { return Driver{s} }
 // whether it did anything.
 func (d Driver) Turn(ctx context.Context) (worked bool, err error) {
 	worked, err = d.s.turn()
+	// After a turn without work, the subtask counts as idle and sends all its open batches. Otherwise
+	// it sends only those that have been open for long enough (linger.go).
 	worked = flushEdges(d.s.edges, !worked, d.s.opts.Now) || worked
 	// Do the work of the snapshot goroutine, as long as one of its channels has any.
 	for r := d.s.reporter; err == nil && len(r.handoff)+len(r.urges)+len(r.awoke)+len(r.replayed) > 0; worked = true {

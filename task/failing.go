@@ -50,6 +50,8 @@ func holdOrReject(s *Subtask, i int, r *record.Record, cause error) error {
 	// gives it through the plan. For a partly decoded record, it is the bytes of the batch. For a
 	// function with a policy of its own, it is the type of the error.
 	urgent := s.chains[planned.Chain].scanning || planned.Partial || planned.FunctionError != nil
+	// Hold reports false unless the operator is working on a row of a table (failing.Rows.Begin). End
+	// closes that work, so that further errors of this row are not held either.
 	if urgent || !st.failing.Hold(r, cause) {
 		st.failing.End()
 		return s.reject(i, r, cause)
@@ -94,7 +96,9 @@ func rejectOldest(s *Subtask, i int) error {
 }
 
 // passFailing applies on_error to the rows that still fail in step i, if the barrier is settled so far.
-// Otherwise their errors stay, and the checkpoint stores a copy.
+// Otherwise their errors stay, and the checkpoint stores a copy. The exception is a fatal error of a
+// merged row (merge.go), which cannot name the input record to blame. It ends the attempt instead,
+// and the next attempt runs without merging.
 func passFailing(s *Subtask, c *chain, i int) error {
 	st := &s.steps[i]
 	if c.unsettled && st.failing.Len() > 0 {

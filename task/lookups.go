@@ -30,7 +30,8 @@ type holdingSource interface {
 	Awaits(at record.SourcePartition) bool
 }
 
-// lookups connects package rounds to the sources and the watermarks of a subtask. It is nil if no stream waits.
+// lookups connects package rounds to the sources and the watermarks of a subtask. It is nil if no
+// stream waits. A lookup is a timed step, so Subtask.time is never nil if lookups is not.
 type lookups struct {
 	member *rounds.Member
 	source holdingSource
@@ -88,6 +89,9 @@ func (l *lookups) connect(p *topology.Plan, nodes map[topology.Target]*watermark
 
 // update gives package rounds the state of this subtask and of the others, and reports whether a
 // round has made progress.
+//
+// The tables do not count as read while the gate holds a batch back (Undelivered), or while their
+// initial rows are loading. The round would otherwise overtake those rows.
 func (l *lookups) update(s *Subtask) (moved bool) {
 	w := s.time
 	local := rounds.Local{Passed: allRounds, Undelivered: s.gate.holds()}

@@ -11,8 +11,9 @@ import (
 
 // One input record can change a row several times on its way through the plan, as when a join
 // retracts a result and then emits the new one. A netted output hides those intermediate values
-// from its consumers. It holds the rows until a settled barrier (see doc.go), and writes only the
-// last one of each key.
+// from its consumers. An earlier step, sink.NAME.net, emits only the last row of each key at each
+// barrier. At an unsettled barrier (see doc.go), that row may still be an intermediate one. So the
+// output holds the rows until a settled barrier, and again writes only the last one of each key.
 
 // maxNettedBytes is the memory for the rows of all netted outputs of a subtask, in equal shares. An
 // output that exceeds its share drops the rows that later ones replace. If it still uses more than
@@ -94,8 +95,8 @@ func (n *nettedOutput) add(s *Subtask, records []record.Record) error {
 	return n.flush(s)
 }
 
-// dropReplaced keeps only the last row of each key. The rows that arrive for one barrier have at
-// most one for each key, so there is something to drop only after an unsettled barrier.
+// dropReplaced keeps only the last row of each key. The step sink.NAME.net emits at most one row per
+// key and barrier, so there is something to drop only after an unsettled barrier.
 func (n *nettedOutput) dropReplaced(groups int) {
 	if !n.unsettled {
 		return
@@ -125,6 +126,7 @@ func (n *nettedOutput) flush(s *Subtask) error {
 }
 
 // pass writes the rows if the barrier of cp is settled. Otherwise they stay, and cp stores a copy.
+// cp.asksToSettle then makes the coordinator pause the sources and ask for a settled barrier.
 func (n *nettedOutput) pass(s *Subtask, cp *checkpoint, unsettled bool) error {
 	n.dropReplaced(s.opts.Plan.Groups)
 	// Between two settled barriers, each key gets only its final row, so writing it early is
@@ -142,7 +144,7 @@ func (n *nettedOutput) pass(s *Subtask, cp *checkpoint, unsettled bool) error {
 	}
 
 	// One unsettled barrier is normal. Count a notice only if the coordinator had asked for a
-	// settled one, or if the previous barrier has left rows here too.
+	// settled one (cp.patient), or if the previous barrier has left rows here too.
 	if cp.patient || wasStored {
 		countAtOutput(s, n.output, notice.UnsettledHeld, int64(len(n.rows.Records)))
 	}

@@ -51,6 +51,9 @@ func (c *checkpoint) stopPatience() {
 // to the checkpoint ID overdue. It then takes such barriers out of the inputs that have received
 // them since, while any input may still lack one (Subtask.owed). A final barrier stays aligned, so
 // that a graceful stop emits the results of all records read; park.go has the exception.
+//
+// A checkpoint may be complete after that. handOver passes such checkpoints on to the snapshot
+// goroutine, which persists and reports them.
 func (s *Subtask) hurry(overdue record.CheckpointID) error {
 	for {
 		i := slices.IndexFunc(s.open, func(cp *checkpoint) bool {
@@ -59,7 +62,9 @@ func (s *Subtask) hurry(overdue record.CheckpointID) error {
 		if i < 0 {
 			break
 		}
-		// A barrier must not overtake records that wait on disk (replay_spill.go).
+		// A barrier must not overtake records that wait on disk (replay_spill.go), because the
+		// checkpoint would have to store them. Nothing limits their size, and some are for an output
+		// that the next attempt no longer has.
 		if slices.ContainsFunc(s.chains, (*chain).hasSpilled) {
 			s.commands.expire(overdue) // a later turn tries again
 			break
@@ -85,6 +90,10 @@ func (s *Subtask) hurry(overdue record.CheckpointID) error {
 // overtake forces the barrier of cp through the remaining chains, in order, and moves it ahead of
 // the records queued for other instances. Each chain then blocks the inputs that have yet to
 // deliver the barrier. Their records are in flight; see collect.
+//
+// cp.hurried is set at the start, and makes the chains emit their pending output regardless of
+// backpressure. cp.overtaking is set only at the end. The last chain to pass calls handOver in
+// between, when the records for other instances are not collected yet; see gathered.
 func (s *Subtask) overtake(cp *checkpoint) error {
 	cp.hurried = true
 	for _, c := range s.chains[1:] {
@@ -141,6 +150,7 @@ func (s *Subtask) collect(c *chain, i int) error {
 				cp.overtake(Overtaken{in.edge, in.from, s.opts.Index, in.targets, records})
 			}
 		}
+		// Overtake has moved the barrier to the front of the channel, so it is the next message.
 		m, _ := in.channel.Receive()
 		if _, err := c.arrive(i, m.Barrier); err != nil {
 			return err
@@ -217,7 +227,7 @@ type pause struct {
 	// lasts is true while the sources must not be read. Subtask.Resume clears it.
 	lasts atomic.Bool
 	// untold is true until this subtask has reported the end of its replay. replayed carries that
-	// report to the snapshot goroutine.
+	// report to the snapshot goroutine. It has room for one, so the single send does not block.
 	untold   bool
 	replayed chan struct{}
 }

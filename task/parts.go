@@ -32,7 +32,7 @@ func (s *Subtask) processParts(i int, b *record.Batch) error {
 			return nil
 		}
 		if c.index == 0 {
-			s.pace.parts++
+			s.pace.parts++ // many parts make the next batch of the source smaller; see pace.go
 		}
 		clear(b.Records[:cap(b.Records)]) // rest shares this array and would retain all that it refers to
 		mayWait := c.index > 0 && !c.flushing() && !c.scanning
@@ -102,7 +102,8 @@ func (s *Subtask) processPart(i int, b *record.Batch) (rest []record.Record, err
 }
 
 // emitPart processes the first records of part, emits their results, and returns the other records.
-// The results use the memory of part itself.
+// The results use the memory of part itself. If step i begins a fused run, which is several steps that
+// process each record together, the whole run processes the part.
 func emitPart(s *Subtask, i int, part *record.Batch) (rest []record.Record, err error) {
 	if run := s.steps[i].fused; run != nil && run.parted != nil {
 		return run.processPart(s, part)

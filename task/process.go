@@ -24,6 +24,8 @@ func (s *Subtask) process(i int, b *record.Batch) error {
 		return nil
 	}
 	s.stats.Steps[i].RecordsIn.Add(int64(len(b.Records)))
+	// New records may give a timed operator more work, so it no longer counts as finished (settled)
+	// or as up to date with the watermark (advanced).
 	s.steps[i].settled, s.steps[i].advanced = false, false
 	if s.steps[i].parted != nil {
 		return s.processParts(i, b)
@@ -88,7 +90,10 @@ func (s *Subtask) drain(c *chain) (worked bool, err error) {
 		if err := s.receive(c, i, m); err != nil {
 			return worked, err
 		}
+		// The subtask is not idle (false), so only the batches that have been open for long enough
+		// are sent; see linger.go.
 		flushEdges(s.edges, false, s.opts.Now)
+		// behind is true if a timed operator has due work left.
 		if m.Batch != nil && s.time.behind() {
 			if _, err := s.time.advance(s, c); err != nil {
 				return worked, err
@@ -103,7 +108,7 @@ func (s *Subtask) drain(c *chain) (worked bool, err error) {
 // final checkpoint if the chain is parked (park.go). A barrier starts to pass the chain once all
 // inputs have delivered it.
 func (s *Subtask) receive(c *chain, input int, m exchange.Message) error {
-	c.rest.disturbed = true
+	c.rest.disturbed = true // the chain must not skip its next pass of the watermarks; see rest.go
 	if m.Batch != nil && c.parked {
 		parkBatch(c, &c.inputs[input], s.opts.Index, m.Batch)
 		s.opts.Mesh.Recycle(m.Batch)
@@ -122,7 +127,7 @@ func (s *Subtask) receive(c *chain, input int, m exchange.Message) error {
 		s.opts.Mesh.Recycle(m.Batch)
 		return err
 	}
-	if c.first.IsZero() {
+	if c.first.IsZero() { // the alignment time of the checkpoint counts from the first barrier
 		c.first = time.Now()
 	}
 	c.unsettled = c.unsettled || m.Barrier.Unsettled
@@ -188,6 +193,8 @@ func (s *Subtask) deliverTo(chain int, t topology.Target, b *record.Batch) error
 		return s.route(t.Index, b)
 	}
 
+	// A tombstone may have inherited a header from the input that marks it as provisional. Consumers
+	// might then skip a real deletion, so makePlain removes that header.
 	makePlain(s, t.Index, b.Records)
 	if n := s.chains[chain].nettedFor(t.Index); n != nil {
 		return n.add(s, b.Records)

@@ -37,9 +37,12 @@ func (s *Subtask) reject(i int, r *record.Record, cause error) error {
 	counter.Add(1)
 	count(s.steps[i].notices, rejection.Policy, rejected)
 	// The decoder has skipped fields that no step needs, but a dead letter must have them all.
+	// gate.behind returns the decoder of the record's source.
 	if st.Partial && rejection.Policy == topology.DeadLetter {
 		r = s.gate.behind(r.Source).Complete(r)
 	}
+	// If r may combine several changes (merge.go), markMerged removes its Kafka position from the
+	// error, which could otherwise advise the user to skip the wrong record.
 	return markMerged(s, i, s.applyPolicy(st.Chain, st.Name, rejection, r, cause))
 }
 
@@ -115,6 +118,8 @@ func (s *Subtask) applyPolicy(
 func recordError(plan *topology.Plan, name string, r *record.Record, cause error) *RecordError {
 	names := topology.PlannedNames(plan)
 	e := &RecordError{Operator: name, Cause: names.Explain(name, cause), Location: names.Locate(name, cause)}
+	// The error has a line of a SQL script. ofStep keeps the wording in terms of the plan's step, for
+	// RecordError.InSteps.
 	if e.Location.Line > 0 {
 		e.Place = fmt.Sprintf("%s:%d", names.File, e.Location.Line)
 		e.ofStep = &RecordError{Place: plan.Place(name), Cause: names.Failure(name, cause)}

@@ -54,6 +54,8 @@ func newCorrection(s *Subtask) *correction {
 	r := &correction{Corrector: s.opts.Corrector, subtask: s}
 	for name, state := range r.States() {
 		r.stores = append(r.stores, &step{name: name, state: state})
+		// The results of each chain with a sink pass the Corrector and change its state. Such a chain
+		// must therefore wait when that state is at its dirty limit, as it does for its own states.
 		for _, c := range s.chains {
 			if c.sink != nil {
 				c.states = append(c.states, state)

@@ -67,6 +67,7 @@ func (r *Replay) Add(h *record.InFlight, c record.Channel, records []record.Reco
 // place assigns each record to the subtask that handles it for destination d. After rescaling or a
 // change of the partition count, that may differ from the original receiver.
 func (r *Replay) place(h *record.InFlight, c record.Channel, d *topology.Destination, records []record.Record) {
+	// h.Subtask wrote the file. If it is not the receiver of the channel, it was still sending these.
 	to := r.own
 	if c.To != h.Subtask {
 		to = r.others
@@ -83,7 +84,8 @@ func (r *Replay) place(h *record.InFlight, c record.Channel, d *topology.Destina
 			continue
 		}
 		list := to[subtask]
-		// Consecutive records with the same target and sender share an entry, up to maxRestored.
+		// Consecutive records with the same target and sender share an entry, up to maxRestored. The
+		// first record of a call always starts a new entry.
 		if last := len(list) - 1; i > 0 && last >= 0 && list[last].Target == d.Target && list[last].From == c.From &&
 			len(list[last].Records) < maxRestored {
 			list[last].Records = append(list[last].Records, records[i])
@@ -109,6 +111,8 @@ func (r *Replay) addReread(addresses []string, in *record.Record) {
 		r.skips[route] = r.plan.RereadSkips(int(in.Source), addresses)
 	}
 
+	// An equal route means the same partition, and so the same subtask, as the previous record had.
+	// list is not empty then. No route equals the initial r.route, which has no addresses.
 	list := r.rereads[subtask]
 	if route != r.route || len(list[len(list)-1].Records) == maxRestored {
 		list = append(list, Reread{Skipped: r.skips[route]})

@@ -30,6 +30,8 @@ func (r *Replay) AddOrSpill(h *record.InFlight, c record.Channel, records []reco
 	}
 
 	r.disk.Dir = dir
+	// A temporary Replay sorts the records by subtask and target, so that only the new entries are
+	// spilled. They all land in part.others, because no subtask has received them.
 	part := NewReplay(r.plan, r.runs)
 	part.Add(h, c, records)
 	for subtask, entries := range part.others {
@@ -46,7 +48,7 @@ func (r *Replay) AddOrSpill(h *record.InFlight, c record.Channel, records []reco
 // spill moves the records of an entry to disk. They stay in memory if the forwarded records so far
 // fit into maxForwardedInMemory, unless they are for an output that the edit has removed.
 func (r *Replay) spill(entry *Restored) error {
-	content, err := exchange.AppendRecords(nil, 0, entry.Records)
+	content, err := exchange.AppendRecords(nil, 0, entry.Records) // take ignores the channel number 0
 	r.forwardedBytes += len(content)
 	former := entry.Target.Kind == topology.ToOutput && r.plan.Outputs[entry.Target.Index].Former
 	if err != nil || r.forwardedBytes <= maxForwardedInMemory && !former {

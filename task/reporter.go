@@ -76,7 +76,11 @@ func (r *reporter) next(ctx context.Context) (more bool, err error) {
 	return true, r.opts.Report(ctx, notice)
 }
 
-// save makes a checkpoint durable and reports it.
+// save makes a checkpoint durable and reports it. That includes the in-flight records that an
+// unaligned barrier has overtaken (cp.overtaken), which also count as work that is left.
+//
+// The report lets the coordinator commit the checkpoint. So it is sent only once Kafka has also
+// acknowledged all records that the sink got before the barrier.
 func (r *reporter) save(ctx context.Context, cp *checkpoint) error {
 	report := Report{
 		Attempt: r.opts.Attempt, Checkpoint: cp.id, Subtask: r.opts.Index, Positions: cp.positions,
@@ -100,7 +104,7 @@ func (r *reporter) save(ctx context.Context, cp *checkpoint) error {
 		report.InFlight = append(report.InFlight, h)
 	}
 	failpoint.Pass(failpoint.StateStored)
-	if cp.durable != nil {
+	if cp.durable != nil { // with Options.Synchronous, the subtask's loop has been waiting for this
 		close(cp.durable)
 	}
 	report.Persist, begin = time.Since(begin), time.Now()

@@ -40,13 +40,14 @@ func (r *rereads) next(s *Subtask) (worked bool, err error) {
 	r.current = &first
 	defer func() { r.current = nil }()
 
-	s.activity.read(s.seen)
+	s.activity.read(s.seen) // the job is not idle: the results and the changed state need a checkpoint
 	return true, s.deliver(0, s.opts.Plan.Sources[at.Source].Out, &record.Batch{Records: first.Records, At: at})
 }
 
 // connectClock lets an operator pass its records to the source clock, which assigns due times and
 // advances the watermarks. That clock has seen the reread records before, and has moved on since.
-// They are therefore not passed to it, and keep their former due times.
+// They are therefore not passed to it, and keep their former due times. That holds for both calls:
+// Stamp, and Early, which reports an event time that is ahead of the record's Kafka timestamp.
 func connectClock(s *Subtask, ctx *topology.OperatorContext) {
 	clock := s.stats.clock
 	ctx.Stamp, ctx.Early = clock.Stamp, clock.Early

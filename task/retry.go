@@ -162,6 +162,9 @@ func (c *chain) holdsRecords() bool {
 // holdRestored takes the restored in-flight records of chain 0 out of its replay queue, and makes
 // their steps hold them as if they had paused. They cannot stay in the queue, because the loop does
 // not replay the queue of chain 0, which reads only the sources.
+//
+// Each such step has a retrier. In chain 0, the plan accepts in-flight records only for a step that
+// can pause for a retry (topology.Step.Retries).
 func holdRestored(s *Subtask) {
 	c := s.chains[0]
 	for _, r := range c.ahead {

@@ -85,8 +85,9 @@ func awaitsDueWork(s *Subtask, c *chain) bool {
 }
 
 // awaitsStore reports whether the due work of c waits until an earlier snapshot is persisted. It
-// does if the barrier waits for that work, and a state that the barrier has yet to freeze is at its
-// dirty limit during that write (State.Stalls).
+// does if some operator has due work left (s.time.behind), the barrier still waits for the work of
+// its next step (!c.caughtUp), and a state that the barrier has yet to freeze is at its dirty limit
+// while that snapshot is being written (State.Stalls).
 func awaitsStore(s *Subtask, c *chain) bool {
 	return s.time.behind() && !c.caughtUp && awaitsDueWork(s, c) && anyUnfrozen(s, c.passing, State.Stalls)
 }
@@ -103,12 +104,14 @@ func anyUnfrozen(s *Subtask, cp *checkpoint, test func(State) bool) bool {
 //
 // The barrier becomes unsettled if it passes while work may be left. That happens in three cases:
 // it does not wait in this chain, it has waited long enough, or it has overtaken records (see
-// mayCatchUp).
+// mayCatchUp). The step is then added to cp.unfinished, from which the coordinator learns which
+// topics have results still to come (delays.go).
 func catchUp(s *Subtask, c *chain, i int) (done bool, err error) {
 	st, cp := &s.steps[i], c.passing
 	n := s.time.nodeOf(c, i)
 	// There is nothing to wait for if the step takes no watermark, or has finished the work of its
-	// newest watermark and has had no record since. A barrier never waits for a backfill.
+	// newest watermark and has had no record since (st.advanced). A barrier never waits for a step
+	// that is scanning its stored rows for a recomputation (st.scan).
 	if n == nil || st.scan != nil || n.isCurrent() && (st.timed == nil || st.advanced) {
 		return true, nil
 	}
@@ -185,6 +188,9 @@ func (n *watermarkNode) isCurrent() bool {
 
 // advanceAtBarrier lets one step do the work that is due, while a barrier waits for it. It runs
 // outside the regular pass over all steps.
+//
+// c.catchingUp lets results that find no capacity wait in the replay queue, with the barrier behind
+// them. Without it they would count as pending output, which must pass at once (chain.flushing).
 func (w *watermarks) advanceAtBarrier(s *Subtask, c *chain, n *watermarkNode) error {
 	c.catchingUp = true
 	_, err := w.advanceNode(s, n)

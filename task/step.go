@@ -17,13 +17,17 @@ import (
 // step is the runtime of one operator.
 type step struct {
 	// settled is true if a timed operator has fired all that is due at the end of its input, and
-	// has had no record or reply since. The code in watermark.go that sets it explains what counts
-	// as the end.
+	// has had no record or reply since. A job with finite input, or a repair, is done only when this
+	// is true for all timed steps. The code in watermark.go that sets it explains what counts as the
+	// end.
 	settled bool
-	// advanced is true if a timed operator has had no record since its last call of Advance.
-	// awaitsTTL and awaitsLoad are true if that call has left records that wait for a TTL or a loading table.
+	// advanced is true if a timed operator has had no record since its last call of Advance. If it
+	// is false, a barrier first has Advance called, because a record may have become due (settle.go).
+	// awaitsTTL and awaitsLoad are true if that call has left records that wait for a TTL or a loading
+	// table. A checkpoint then reports the step as having unfinished work (delays.go).
 	advanced, awaitsTTL, awaitsLoad bool
-	// firedBytes is the size of the results of the last call of Advance.
+	// firedBytes is the size of the results of the last call of Advance. A barrier adds these up, to
+	// limit how long it waits for due work while a state is at its dirty limit (settle.go).
 	firedBytes int
 	// failing has the errors that wait for a settled barrier.
 	failing  *failing.Rows
@@ -86,7 +90,8 @@ func (st *step) call(f func(topology.Operator) error) (err error) {
 	return err
 }
 
-// operatorError marks err as an ErrOperator. It names the step, unless err has a location already.
+// operatorError marks err as an ErrOperator. It names the step, unless err already names the view or
+// table of a SQL script in which it occurred.
 func (st *step) operatorError(err error) error {
 	if bad, ok := errors.AsType[*RecordError](err); ok && bad.Location.View != "" {
 		return locatedError{redact.Wrap(err)}

@@ -56,7 +56,9 @@ type Subtask struct {
 	commands commands
 	stats    Stats
 	probe    Probe
-	// time is nil in a plan without watermarks.
+	// time is nil in a plan without watermarks, and lookups if no stream waits for a table. The
+	// methods that the loop calls without a check accept a nil receiver, as do those of gate and
+	// correction.
 	time    *watermarks
 	lookups *lookups
 	// paused counts the steps that wait for a retry.
@@ -174,8 +176,11 @@ func (s *Subtask) loop(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		// After an idle turn, all open batches are sent. Otherwise only the overdue ones are.
 		flushEdges(s.edges, !worked, s.opts.Now)
 		busy := worked && turn%flushTurns != 0
+		// The probe shows other goroutines what keeps each chain from taking records. A busy subtask
+		// updates it only while it shows such an obstacle, so that one which has ended is cleared.
 		if !busy || s.probe.obstructed {
 			s.probe.noteObstacles(s)
 		}
@@ -213,6 +218,8 @@ func (s *Subtask) turn() (worked bool, err error) {
 		s.time.now = s.opts.Now()
 	}
 	s.urge()
+	// After a restore of in-flight records, the sources wait until every subtask has reported that
+	// it has processed its own.
 	s.pause.tell(s.chains)
 	// Results that wait in a replay queue must reach their output before newer ones. While there
 	// are any, only their chains and those that are passing a barrier run.
@@ -294,6 +301,7 @@ func (s *Subtask) obey() (bool, error) {
 			}
 		}
 		s.checkpointOf(b).idle = s.opts.ReportIdle && s.activity.barrier()
+		// The restored watermarks must precede the first barrier, or it would find no work due.
 		s.time.start(s)
 		if err := s.pass(s.chains[0], b); err != nil {
 			return false, err

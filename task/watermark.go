@@ -96,7 +96,9 @@ type watermarkNode struct {
 	// applied and round are the watermark and the round that the node was last given (see input).
 	applied record.Watermark
 	round   int64
-	// passesRounds is true if the changes of a table may pass the node on their way to a lookup.
+	// passesRounds is true if the changes of a table may pass the node on their way to a lookup. The
+	// node then passes a round on only after those changes. Any other node delays no round
+	// (lookups.roundBehind).
 	passesRounds bool
 	// step is -1 for an edge, which has channels.
 	step     int
@@ -143,6 +145,8 @@ func buildWatermarks(s *Subtask) (*watermarks, error) {
 		}
 		observer, _ := input.(sourceclock.Observer)
 		lookahead, _ := input.(sourceclock.Lookahead)
+		// gated makes the clock treat a batch that the gate holds as unread. Its wrapper has neither
+		// Observer nor Lookahead, so those two come from input itself.
 		gated := s.gate.clocked(input)
 		transactions, _ := gated.(sourceclock.Transactions)
 		w.clock = sourceclock.New(sourceclock.Options{
@@ -159,7 +163,7 @@ func buildWatermarks(s *Subtask) (*watermarks, error) {
 		if w.hasCut {
 			w.clock.StopAt(s.opts.Cut, s.opts.ActiveAtCut)
 		}
-		w.clock.ReplayTo(s.opts.ReplayEnds)
+		w.clock.ReplayTo(s.opts.ReplayEnds) // uses the cut, so it must follow StopAt
 	}
 	w.connect(s)
 	// A chain that reads sources or uses the source clock may not rest, because its watermarks can
@@ -324,6 +328,8 @@ func (w *watermarks) advance(s *Subtask, c *chain) (worked bool, err error) {
 		return false, nil
 	}
 	if c.index == 0 {
+		// relay raises the watermarks of topics that the job writes itself, and updateSources then
+		// publishes them.
 		relayed := w.relay(s)
 		worked = w.updateSources(s) || relayed
 	}
@@ -373,6 +379,7 @@ func (w *watermarks) advanceNode(s *Subtask, n *watermarkNode) (worked bool, err
 	if next == n.out {
 		return worked, nil
 	}
+	// next may differ only by being lower, and Raise does not let a watermark fall. So compare again.
 	next = n.out.Raise(next)
 	if next == n.out {
 		return worked, nil

@@ -68,7 +68,8 @@ type Compiler struct {
 	In format.Shape
 	// HasKey is true if the operator has the property key.
 	HasKey bool
-	// Network reaches the services. It is nil except in Weir's own tests.
+	// Network opens the connections to services. Only Weir's own tests set it; nil stands for the
+	// network of the operating system.
 	Network tcp.Network
 	// Identified is true if each record that the operator receives can be told from all others,
 	// also in a replay, by its topic, partition and offset, and by its flat_map indexes (see
@@ -145,7 +146,8 @@ type Compiled struct {
 	// it, a change of the input's format or columns is incompatible with stored state.
 	OnlyExpressions bool
 	// NotInKeys lists the expressions whose results never become part of a state key. The other
-	// expressions of an operator with state keep the key form that the state was started with.
+	// expressions of an operator with state keep the key form that the state was started with: the
+	// version of the rules that turn a key into bytes. Otherwise an upgrade could change stored keys.
 	NotInKeys []Expression
 	// BarrierGap is the longest time between barriers that the operator needs while no records
 	// arrive. With 0, an idle job uses checkpoint.idle_interval.
@@ -170,8 +172,8 @@ type Compiled struct {
 	Tables TableUse
 	// MakesTable declares that each result is the new row of its key in a table, or a tombstone.
 	MakesTable bool
-	// MakesFinal declares that some results make the row of their key final. Only the built-in verbs
-	// can emit those.
+	// MakesFinal declares that some results make the row of their key final: it can no longer
+	// change, so the table of results stops storing it. Only the built-in verbs can emit those.
 	MakesFinal bool
 	// KeyMeans is set if the operator may change the keys of its results, and describes the new keys.
 	// Checkpoints store it, so the wording must never change. It requires Output and one input.
@@ -191,7 +193,8 @@ type Compiled struct {
 	// [Context.Validator]. An operator with state also needs a Time that gives it records on arrival.
 	Async bool
 	// Retries declares that the operator uses [Context.Retrier]. It must implement topology.Parted,
-	// whose method ProcessPart can return the records that have to wait.
+	// whose method ProcessPart can return the records that have to wait. Checkpoints can then store
+	// those as in-flight records of the step.
 	Retries bool
 	// TwoInputs is set exactly if the verb has [Verb.Second]. It requires State and Output.
 	TwoInputs *TwoInputs

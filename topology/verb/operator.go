@@ -125,14 +125,18 @@ type Context struct {
 	ExactSums bool
 	// RowKeys is not used, because top makes the keys of its rows.
 	RowKeys string
-	// OldRows tells a built-in verb to emit whole changes, because the table of its results stores no rows.
+	// OldRows tells the built-in top to emit the old row of each change along with the new one. The
+	// table of its results normally adds the old row, but here it stores none; see [Ranked.CanLend].
 	OldRows bool
 	// NetColumns, if not nil, permits the built-in verb top to merge the changes of a row. Its
 	// results then go only to a sink with net changes, which writes these columns.
 	NetColumns []string
-	// MarksMoves tells a built-in verb to mark each change whose old row continues under another key.
+	// MarksMoves tells the built-in top or join to mark each deletion after which the row returns,
+	// as when a row changes its rank, or an outer join finds its match. A later step holds such a
+	// deletion back, so that a consumer does not see the row vanish for a moment.
 	MarksMoves bool
-	// AwaitsReplacements tells a built-in verb to hold the result of a key while an outer join replaces its row.
+	// AwaitsReplacements makes a verb with [Traits.LatestWins] that later step for an outer join. It
+	// holds the result of a key until the replacement arrives, at most until the next barrier.
 	AwaitsReplacements bool
 	// Cutoff tells a built-in verb with windows for which event times its input is incomplete,
 	// because the job reads only a part of a topic. It may be nil.
@@ -150,8 +154,8 @@ type Context struct {
 	// message, and right is nil if no row matches. refers is true if the join has stored the key of
 	// the left row.
 	Answer func(dst, owner, left, right []byte, refers bool) ([]byte, error)
-	// WholeLists is the setting compiler.whole_lists. It lets the aggregate function collect, if it
-	// has the highest limit, keep any number of values up to a size in bytes.
+	// WholeLists is the setting compiler.whole_lists. With it, a call of collect with the highest
+	// limit, 1000, keeps any number of values, and only their size in bytes is limited.
 	WholeLists bool
 	// Lookup returns the row of a key, or nil. It is set if the second input has [Side.File].
 	Lookup func(key []byte) []byte

@@ -44,8 +44,8 @@ type TwoInputs struct {
 	// NewSide builds the step for the source or operator called input. The step must run
 	// ctx.Validator on every record, and set the key and record.Record.Side. ctx.Frame runs [Side.Key].
 	NewSide func(ctx *Context, side int, input string) (Operator, error)
-	// Watermarks is true for each side whose step implements [Timed]. Its indexes are Left and
-	// Right.
+	// Watermarks is true for each side whose step implements [Timed]. Only such a step is given
+	// the watermarks. The indexes are Left and Right.
 	Watermarks [2]bool
 	// Timed is true if the keyed operator and its results have event time.
 	Timed bool
@@ -59,7 +59,9 @@ type TwoInputs struct {
 	// read up to the end offsets that they had when the attempt began.
 	AwaitsTable bool
 	// ReadsVersions declares that an operator which makes a table reads its second input as of an
-	// event time, as a join with at: as_of does. It thus needs earlier versions of the rows.
+	// event time, as a join with at: as_of does. Weir then gives it the versions of the rows over
+	// time. Other readers get the changes of the current rows, which differ if changes arrive out of
+	// order.
 	ReadsVersions bool
 	// ByLeftKey declares that the results have the keys that the left records had before their
 	// step. A foreign-key join of orders with shops runs under the key of the shop, but its results
@@ -68,7 +70,8 @@ type TwoInputs struct {
 	// reports.
 	ByLeftKey bool
 	// ByPair declares that the results are the rows of a table, under keys that name a row of each
-	// side. A tombstone with record.Record.Side 1 declares a row final, which is then no longer stored.
+	// side. Weir then moves the results to the subtasks that own those keys. A tombstone with
+	// record.Record.Side 1 declares a row final, which is then no longer stored.
 	ByPair bool
 	// FinalAfter is the age after which a row of the table of results no longer changes. Zero means
 	// never.

@@ -27,10 +27,12 @@ type Traits struct {
 	// OpaqueValues declares that the operator reads values only through its expressions. Unlike
 	// with [Compiled.OnlyExpressions], it may store or copy them whole.
 	OpaqueValues bool
-	// LatestWins is for the built-in verbs that keep the latest row of each key of a table.
+	// LatestWins is for the built-in verbs that give a table a new key, and keep the latest of the
+	// rows that share a key. Their results depend on the order of the changes. So Weir attaches a
+	// time to each row, and leaves out the optimizations that would delay, merge or reorder changes.
 	LatestWins bool
 	// UniqueKey is for a verb with LatestWins. It declares that no two rows of the input table get
-	// the same key.
+	// the same key. The order between rows then does not matter, which permits those optimizations.
 	UniqueKey bool
 	// StoresResults is for a verb with MakesTable that computes a result for each new row of a
 	// table, under the same key. When the row changes, the stored result is retracted, and the old
@@ -56,15 +58,18 @@ type Ranked struct {
 	// Rows declares that each result is a row of the input. Numbered declares that a key can have
 	// several results, so the key of each result also has a number.
 	Rows, Numbered bool
-	// ByPosition declares that this number changes when the row moves in its list.
+	// ByPosition declares that this number changes when the row moves in its list. A move is then
+	// a deletion and an insertion, and Weir may hold the deletion back; see [Context.MarksMoves].
 	ByPosition bool
 	// CanLend declares that the table of the results need not store its rows, because the state of
 	// top has them. The operator then supports [Context.OldRows], and a restore can read the rows
 	// from its state.
 	CanLend bool
-	// Latest declares that each record replaces the row of its key.
+	// Latest declares that each record replaces the row of its key. Each result then stands for
+	// exactly one record, so a lookup downstream can still get [Context.EachChange].
 	Latest bool
 	// OnlyRekeys declares that each row of a table passes unchanged, unless another has the same key.
+	// The optimizer may then look through the top, or let it store no rows (the rule own_key).
 	OnlyRekeys bool
 }
 

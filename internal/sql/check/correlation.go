@@ -21,7 +21,8 @@ import (
 // result for one enclosing row, filter the input by the conditions, and compute the values.
 type correlation struct {
 	at syntax.Pos
-	// in is that input, and table identifies the references to its columns.
+	// in is that input, and table identifies the references to its columns. A derivedTable collects
+	// the SELECT list of a generated query: add selects an expression, and returns a reference to it.
 	in    *clause.Input
 	table *derivedTable
 	// conditions come from WHERE, and values are the SELECT list. Both may read the columns of
@@ -121,7 +122,7 @@ func (s *subquery) perOuterRow(role string, rows correlation, step *syntax.Selec
 	if step.Contains(rows.isOuter) || syntax.AllOf(others).Contains(rows.table.has) {
 		in, links, step = s.withParameters(role, rows, step)
 		if in == nil {
-			s.outer.in = nil
+			s.outer.in = nil // marks the enclosing query as failed
 			return correlation{}
 		}
 		others = nil
@@ -189,6 +190,7 @@ func (s *subquery) withParameters(
 		return nil
 	})
 	rows.conditions, step = parameter.List(rows.conditions), parameter.Select(step)
+	// These links have nullsMatch, so that an enclosing row with a null finds its result too.
 	var links []link
 	for _, item := range t.items {
 		links = append(links, link{syntax.ColumnAt(item.Expr.Pos, t.qualifier, item.Alias.Text), item.Expr, true})
@@ -199,6 +201,8 @@ func (s *subquery) withParameters(
 		return nil, nil, nil
 	}
 	pairs := o.joined(s.context(role), values, syntax.Inner, rows)
+	// A value of x.price may expire while the step after the join still has its key. LeftIsParameters
+	// makes package lower keep the value in the join for the TTL of that step.
 	if pairs != nil {
 		pairs.Join.LeftIsParameters = pairs.Join.Left.Input == values.Relation
 	}

@@ -23,7 +23,8 @@ import (
 type enclosing struct {
 	c *checker
 	q clause.Context
-	// in is the input with the joins so far, and base is the same without them.
+	// in is the input with the joins so far, and base is the same without them. A step that fails sets
+	// in to nil, which makes the method failed true.
 	in, base *clause.Input
 	// replaced has the expression for each subquery that has been joined.
 	replaced map[*syntax.Select]*syntax.Expr
@@ -54,6 +55,7 @@ func withSubqueries(c *checker, q clause.Context, s *syntax.Select) *relation.Re
 		q.Grouped = false
 	}
 	o.in = inputOf(c, q, s)
+	// For the same reason, a SESSION window must emit its rows, and not leave them to the GROUP BY.
 	if !o.failed() && joinsBeforeGroups(s) {
 		o.in = withSessionRows(o.in)
 	}
@@ -62,6 +64,8 @@ func withSubqueries(c *checker, q clause.Context, s *syntax.Select) *relation.Re
 	}
 	plain := *s
 	plain.With, plain.Where, o.base = nil, o.in.Where, o.in
+	// A row can reach the join before its count does. A division by that count must then give null,
+	// and not stop the job.
 	s = nullAtZero(isCountingSubquery).Select(&plain)
 	if hasGroups(s) {
 		s = o.afterGroups(spelledOut(c.Builder, s, o.in.Names))
@@ -79,6 +83,7 @@ func withSubqueries(c *checker, q clause.Context, s *syntax.Select) *relation.Re
 	if o.failed() {
 		return nil
 	}
+	// Rule out the join orders in which a subquery would see, and might fail for, rows that ON drops.
 	keepGuardsOfSubqueries(o)
 	s.From = c.checked.from(o.in)
 	return c.block(q.Name, s)
@@ -215,14 +220,14 @@ func (o *enclosing) join(joinType string, rows correlation) {
 			// Keep the alias of the input, so that a STATE_TTL hint which names it also applies to
 			// the join with the next subquery.
 			o.in.Alias = alias
-			o.guardJoin()
+			o.guardJoin() // tells the join under which conditions its value is read (o.readIf)
 		}
 	}
 }
 
 // joined returns a join of left and rows, or nil after an error.
 func (o *enclosing) joined(q clause.Context, left *clause.Input, joinType string, rows correlation) *clause.Input {
-	q.Where = nil
+	q.Where = nil // the join must take no conditions from the query's WHERE
 	return o.c.join(q, &syntax.Join{
 		Pos: rows.at, Type: joinType, Left: o.c.checked.from(left), Right: o.c.checked.from(rows.in),
 		On: syntax.AllOf(rows.conditions),

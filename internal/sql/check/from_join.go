@@ -25,6 +25,8 @@ func (c *checker) join(q clause.Context, def *syntax.Join) *clause.Input {
 	if chain := crossJoins(def); len(chain) > 1 {
 		return joinProduct(c, q, chain)
 	}
+	// Joined tells a side that the join needs its finished rows, and that WHERE belongs to the whole
+	// query. A window, for example, then emits each row, and does not leave its work to a GROUP BY.
 	inner := q
 	inner.Joined = true
 	// If WHERE removed a left row early, a right or full join would lose a match, and wrongly emit
@@ -77,6 +79,7 @@ func rightInput(c *checker, q clause.Context, def *syntax.Join) *clause.Input {
 	if f.AsOf != nil {
 		plain := *f
 		plain.AsOf, f = nil, &plain
+		// LookedUp keeps a filesystem or jdbc table from being read as a stream, without its key.
 		q.LookedUp = true
 	}
 	if def.Type != syntax.Inner {

@@ -113,6 +113,8 @@ func (l *lateralJoin) join(on []*syntax.Expr) (matched *syntax.Expr) {
 		return matched
 	}
 
+	// The aggregate was added by a left join, which is now o.in.Join. For an inner join, a filter on
+	// its results drops those without a match.
 	conditions := o.c.Conjuncts(o.c.Condition(o.in.Names, matched, "ON"))
 	o.in.Join.Filter = bind.AllTrue(o.c.Binder, conditions)
 	return nil

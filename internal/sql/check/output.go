@@ -48,6 +48,7 @@ func (c *checker) result(s *syntax.Select, runs bool) *relation.Output {
 		return nil
 	}
 	// Give each column a field name of its own, and convert its value to the form for JSON output.
+	// The argument false puts a space between the date and the time of a timestamp, and not a T.
 	taken := relation.FieldSet{}
 	for i, column := range r.Columns {
 		r.Columns[i].Field, r.Columns[i].Value = taken.Claim(column.Name), inserts.Written(c.Builder, column.Value, false)
@@ -91,6 +92,7 @@ func insertInto(c *checker, target *relation.Relation, s *syntax.Insert) *relati
 	}
 	out := inserts.Check(c.Builder, s, t, r)
 	if out != nil {
+		// If the INSERT copies a whole view, clients can also read the table under the view's name.
 		out.Whole = wholeView(c, s.Query)
 	}
 	return out

@@ -103,6 +103,8 @@ func joinProduct(c *checker, q clause.Context, chain []*syntax.Join) *clause.Inp
 	if !c.RunsOnce || p.mayHaveTimeBounds() {
 		return p.joinForJob(chain, order)
 	}
+	// Only a query that runs once filters its inputs here. The joins of a job would then lack the rows
+	// that a later edit of the condition needs.
 	for _, f := range p.factors {
 		p.filter(f)
 	}
@@ -127,6 +129,7 @@ func (p product) otherOrder() []*factor {
 func (p product) joinForJob(chain []*syntax.Join, connected []*factor) *clause.Input {
 	other, facts := p.otherOrder(), &p.c.script.JoinOrder
 	// The connected order differs only if it gives some join an equality that it lacks as written.
+	// A new job takes the other order only if it helps in that way.
 	helps := !slices.Equal(connected, p.factors)
 	if helps && p.starOrder() == nil && p.joinsTablesBesideStream() {
 		facts.RulesOutEdits = true
@@ -144,6 +147,7 @@ func (p product) joinForJob(chain []*syntax.Join, connected []*factor) *clause.I
 		return p.join(p.factors)
 	}
 
+	// This only hides those equalities from the search for join keys. The query's WHERE still has them.
 	p.q.Where = syntax.AllOf(slices.DeleteFunc(syntax.SplitAnd(p.q.Where), p.isNoWrittenKey))
 	return p.withWrittenColumns(p.join(other), other)
 }
@@ -320,6 +324,8 @@ func (p product) join(order []*factor) *clause.Input {
 		q.Misplaced = f.misplaced
 		in = joins.Check(p.c.Builder, q, &syntax.Join{Pos: f.at, Type: syntax.Inner, Right: &syntax.From{}}, in, f.Input)
 		if p.hasTwoOrders && in != nil {
+			// The key of the results depends on the order. With Movable, package lower keeps a new job
+			// in the written order if that key would reach a topic.
 			in.Join.Movable = true
 			p.c.script.JoinOrder.Shows = p.c.script.JoinOrder.Shows || showsOrder(in.Join)
 		}

@@ -145,9 +145,11 @@ func (p product) noteOrder(chain, later []*syntax.Join, order []*factor, from *c
 		return
 	}
 
+	// Helps means that the other order avoids a join without an equality.
 	found := catalog.JoinRange{HasOn: true, Helps: !slices.Equal(p.connectedOrder(), p.factors)}
 	// A condition that becomes a join key drops its rows as early as ON did. The rows that fail any
-	// other condition remain until WHERE.
+	// other condition remain until WHERE. Unfiltered notes that, so that keepGuardsOfSubqueries can
+	// withdraw the order if a subquery might fail for such a row.
 	if !p.areKeys(on, order, len(moved), all) {
 		if p.needsGuard(later, all) {
 			return

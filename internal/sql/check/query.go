@@ -38,6 +38,7 @@ func (c *checker) block(name string, s *syntax.Select) *relation.Relation {
 	if s.Qualify != nil {
 		return c.qualify(name, s)
 	}
+	// Count the query against the script's limits on queries and columns.
 	if !c.Admit(s.Pos, max(len(s.Items), len(s.GroupBy))) {
 		return nil
 	}
@@ -82,6 +83,8 @@ func (c *checker) selectOver(q clause.Context, s *syntax.Select, in *clause.Inpu
 	in.Names.Updating = in.Updating
 	// When a row of a table changes, its old version is retracted, and must have the same
 	// PROCTIME() as when it was inserted. StampRows therefore stores that time with each row.
+	// Without that stamp, Names.Updating makes the scope refuse PROCTIME(). That happens if the input
+	// has a Condition, a filter that comes with its window and is applied before WHERE.
 	if in.Updating && in.Condition == nil && s.Contains(syntax.CallsProcTime) {
 		windows.StampRows(c.Builder, q, s.Pos, in)
 	}

@@ -23,7 +23,7 @@ type Script struct {
 	// separate operator that computes the value, as it does for a call of a user's function.
 	SuppliesValues bool
 	// DigitsMatter is true if the script has a type such as TIMESTAMP(6), which Catalog.InMillis
-	// would cut to milliseconds.
+	// would cut to milliseconds. Package lower then also builds that form of the pipeline.
 	DigitsMatter bool
 	// Inserts are the INSERT statements outside EXPLAIN, and the materialized views with a topic.
 	Inserts []*relation.Output
@@ -68,7 +68,8 @@ type checker struct {
 	viewInputs viewInputs
 	// views has the views that may differ in the second form; see streams.go.
 	views map[*relation.Relation]*declaredView
-	// final is true if the caller sorts the rows of a SELECT statement.
+	// final is true if the caller sorts the rows of a SELECT statement. Builder.RunsOnce starts with
+	// the same value, but an EXPLAIN clears only RunsOnce.
 	final bool
 
 	// checked has the inputs that rewritten queries read, and derivedTables counts the derived
@@ -151,6 +152,7 @@ func checkWith(
 			break
 		}
 	}
+	// The caller may ask for the rows of a view (Catalog.Observed), which is declared by now.
 	c.observe()
 	if len(report.Errors) > 0 {
 		return nil
@@ -192,6 +194,7 @@ func (c *checker) statement(statement syntax.Statement) {
 	case *syntax.Insert:
 		c.addInsert(s)
 	case *syntax.Select:
+		// true: the caller will show these rows, so ORDER BY and LIMIT may be left to it.
 		out, _ := inEitherForm(c, func() *relation.Output { return c.result(s, true) })
 		c.script.Last, c.script.LastPos, c.script.Explain = []*relation.Output{out}, s.Pos, false
 	case *syntax.Explain:

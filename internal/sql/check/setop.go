@@ -56,7 +56,9 @@ func (s setOperation) check(name string, branches []*syntax.Select) *relation.Re
 	return r
 }
 
-// grows reports whether the result can get a further row for each record of a stream.
+// grows reports whether the result can get a further row for each record of a stream. A later
+// regular join treats such a table as it does a stream: it gives the rows the session's TTL, and
+// does not broadcast them.
 func (s setOperation) grows(branches []*relation.Relation) bool {
 	switch s.op {
 	case syntax.Except, syntax.ExceptAll:
@@ -71,6 +73,9 @@ func (s setOperation) grows(branches []*relation.Relation) bool {
 // is a table, the union is a table too, and its columns have no timing. The key of that table is not
 // made of its columns, which is what the key form relation.ForeignKey says. A query cannot refer to
 // that key, so in place of a column name it gets a phrase that reads well in error messages.
+//
+// The union is Timed, or Loadable, only if all branches are. checker.union has set Timed to that of
+// the first branch. A Loadable table can be read to its end before the first lookup in it.
 func (s setOperation) describe(all *relation.Relation) {
 	all.Loadable, all.Grows = true, slices.ContainsFunc(all.Union, (*relation.Relation).GrowsWithStream)
 	for _, b := range all.Union {

@@ -16,7 +16,7 @@ import (
 // neither is valid, costly fallbacks are allowed, such as OVER by a join.
 //
 // This file checks a statement again for each of those choices. clause.StreamForms has the
-// switches.
+// switches. A script that has exceeded clause.MaxRelations is not checked again in another form.
 
 // declaredView is what is needed to check a view again in the second form.
 type declaredView struct {
@@ -98,7 +98,7 @@ func inFirstValidForm[T any](c *checker, check func() *T) (result *T, second boo
 	refused := progressOf(c)
 	inFirst := c.Forms.Fallbacks
 	result = inSecondForm(c, start, check)
-	c.Forms.Fallbacks += inFirst
+	c.Forms.Fallbacks += inFirst // inEitherForm must learn if either form has asked for a fallback
 
 	// If no step has taken the second form, or that form gave neither a result nor an error, report
 	// the errors of the first form.
@@ -164,6 +164,9 @@ func inWantedForm(c *checker, r *relation.Relation) *relation.Relation {
 // name of its own, because a job may run both.
 func (v *declaredView) recheck(c *checker, first *relation.Relation) *relation.Relation {
 	start, taken := progressOf(c), c.Forms.Taken
+	// Later statements share the result, so it must not depend on the statement that needs it first.
+	// The view may use fallbacks only if its declaration did. It sees only the tables and views that
+	// existed then, and no columns of enclosing queries (Around).
 	end := c.Forms.Isolate(v.lenient)
 	defer end()
 	visible, around := c.visible, c.Around

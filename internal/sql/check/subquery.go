@@ -57,9 +57,12 @@ func readSubquery(o *enclosing, e *syntax.Expr, alias string) *subquery {
 	if o.failed() || !c.Admit(e.Pos, len(e.Query.Items)) {
 		return nil
 	}
+	// Bind the operands only to report their errors, such as an aggregate among them.
 	for _, operand := range s.operands {
 		c.PerRow(c.Bind(o.in.Names, operand), "WHERE")
 	}
+	// While the subquery is checked, c.Around has the enclosing columns, and c.visible gains the views
+	// of its WITH. Neither may outlast the subquery.
 	visible, around := len(c.visible), c.Around
 	c.Around = append(c.Around, o.in.Names)
 	s.read(*e.Query)
@@ -111,6 +114,8 @@ func (s *subquery) derive(role string, t *derivedTable, step syntax.Select, in *
 // correlation that cannot become a join. An aggregate without GROUP BY is handled as a correlated
 // subquery even if it is none, because it has a row also for an empty input.
 func (s *subquery) read(def syntax.Select) {
+	// The code below cannot check the ORDER BY of a ranking with aggregates, so such a query is first
+	// moved into the FROM of a SELECT *.
 	def = withOrderInFrom(def)
 	o, c, q := s.outer, s.outer.c, s.context("")
 	for _, v := range def.With {
@@ -130,6 +135,8 @@ func (s *subquery) read(def syntax.Select) {
 
 	outside := o.in.Names
 	isOuter := func(e *syntax.Expr) bool { return syntax.IsColumnName(e) && !in.Names.Knows(e) && outside.Knows(e) }
+	// In spelled, * is expanded and no clause refers to the SELECT list, so its items can move to
+	// another query.
 	spelled := spelledOut(c.Builder, &def, in.Names)
 	for _, item := range spelled.Items {
 		s.names = append(s.names, item.Alias.Text)

@@ -97,7 +97,9 @@ func (s *subquery) selectsOneRow() bool {
 	})
 }
 
-// isFixed reports whether a WHERE equates a part of the unique key of r with a constant.
+// isFixed reports whether a WHERE equates a part of the unique key of r with a constant. The key
+// of a GROUP BY has one part for each of its expressions, in the same order, unless it has grouping
+// sets (Sets). Without a GROUP BY, the key comes from the input, whose WHERE counts too.
 func isFixed(b *bind.Binder, r *relation.Relation, part relation.Column) bool {
 	q := r.Query
 	i := r.Key.Index(part)
@@ -136,6 +138,8 @@ func onlyGainsRows(r *relation.Relation) bool {
 		return true
 	case q == nil, q.Having != nil:
 		return false
+	// A column of a group that is neither constant nor in the key (FromKey is nil) may be an
+	// aggregate, which changes with each further row.
 	case q.Group != nil && slices.ContainsFunc(r.Columns, func(c relation.Column) bool { return c.FromKey == nil }):
 		return false
 	}
@@ -231,6 +235,8 @@ func nullAtZero(counts func(*syntax.Expr) bool) syntax.Rewriter {
 }
 
 // joinValues joins the values of the only row or group of rows, and returns a column for each.
+// grouped is true if the values are aggregates of the rows. It is false if they are read from the
+// row itself, which requires that each enclosing row has at most one.
 func (s *subquery) joinValues(role string, rows correlation, grouped bool, values ...*syntax.Expr) []*syntax.Expr {
 	step := &syntax.Select{Pos: s.expr.Pos, Grouped: grouped}
 	for _, e := range values {

@@ -134,6 +134,8 @@ func (w chainWriter) dimension(host int) stream {
 		if c[i].host != host {
 			continue
 		}
+		// The moved join now extends the dimension, so its results have the key of that table. EXPLAIN
+		// prints the key from Facts.
 		moved := *c[i].Relation
 		moved.Facts = c[host].Join.Right.Input.Facts
 		key := withFields(moved.Join.Left.Key, func(field string) string { return c.fieldInDimension(c.origin(i, field)) })
@@ -163,7 +165,7 @@ func (w chainWriter) rightTable(r *relation.Relation) stream {
 // joinByKey adds the operator of the join r, and returns its verb.
 func (w chainWriter) joinByKey(s *stream, r *relation.Relation, role string, key *expr.Expr, right stream) section {
 	o := w.stateful(s, r, role, describe(r.Facts)+"; "+boundedByTables)
-	s.tombstones = false
+	s.tombstones = false // s is now the table of the join's results, and needs no dropTombstones
 	o.setExpr("key", key)
 	verb := o.sub("join")
 	verb.set("with", right.names[0])

@@ -109,6 +109,7 @@ func (l *lowering) constantsName(single *relation.Relation) string {
 	for _, out := range l.Outputs {
 		all = upstream(all, out.Relation)
 	}
+	// single has no columns and is no output itself, so one of these relations reads it.
 	reader := all[slices.IndexFunc(all, func(r *relation.Relation) bool { return slices.Contains(r.Inputs(), single) })]
 
 	digest := sha256.New()

@@ -23,7 +23,8 @@ func joinRole(r *relation.Relation) string { return "join-" + itemName(r.Join.Al
 // join writes a map for each side, the verb join, and a filter for the further conditions.
 func (l *lowering) join(r *relation.Relation) stream {
 	// r may end a chain of joins that can run in another order. With DimensionsFirst, the whole
-	// chain is written in that order instead; see dimensions.go.
+	// chain is written in that order instead; see dimensions.go. HasMovableJoins tells Lower that
+	// the job has such a further form.
 	if chain := l.chainTo(r); chain != nil {
 		l.HasMovableJoins = true
 		if l.DimensionsFirst {
@@ -76,7 +77,7 @@ func (l *lowering) join(r *relation.Relation) stream {
 	if rest := l.expiry.rest[r]; rest != "" {
 		o.set("left_rest", rest)
 	}
-	s.tombstones = false
+	s.tombstones = false // the verb join drops the tombstones of a stream
 	if j.Filter != nil {
 		filter := l.operator(&s, r, role+"-on", j.Filter.Pos, describe(r.Facts))
 		filter.setExpr("filter", j.Filter, l.guards.OfCondition(r, j.Filter)...)
@@ -94,6 +95,7 @@ func (l *lowering) joinKind(o section, r *relation.Relation, j *relation.Join) {
 		if j.WindowEnd != nil {
 			o.set("final_at", expression(j.OfSides(j.WindowEnd).FullText()))
 		}
+		// A record can be late for this join, so the sources need a policy for such records.
 		l.inEventTime(r)
 		// An inner join has no unmatched rows to emit, so it need not wait for the watermark.
 		if j.Type == syntax.Inner && !l.Script.Session.InTimeOrder {
@@ -101,6 +103,8 @@ func (l *lowering) joinKind(o section, r *relation.Relation, j *relation.Join) {
 		}
 	case relation.AsOf:
 		verb.set("at", "as_of")
+		// The left side needs the time at which it reads the table. The table's sources must order the
+		// versions of a row by event time, because the join picks a version by that time.
 		l.lookupTime(o, r)
 		l.versionsByTime(j.Right.Input)
 	case relation.Latest:

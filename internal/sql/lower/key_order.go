@@ -18,9 +18,9 @@ import (
 // lookupsToOrder returns the lookups that would reorder the records of a key declared with
 // 'key.fields', although a result depends on their order.
 func lookupsToOrder(o Options) (lookups []*relation.Relation) {
-	// A local run, and a script that sets 'weir.order' to 'time' or 'arrival', need no such lookups
-	// (hasChosenOrder). The exception is the second form of a script with 'arrival'
-	// (AcceptsArrival). lowerJob explains why that form is still needed.
+	// No lookup has to keep the order in a local run, or if the script sets 'weir.order' to 'time' or
+	// 'arrival' (hasChosenOrder). But lowerJob also needs the second form of a script with 'arrival'
+	// (AcceptsArrival), and asks for it with o.InKeyOrder. That setting is then disregarded.
 	if o.hasChosenOrder() && (!o.InKeyOrder || !o.Script.Session.AcceptsArrival) {
 		return nil
 	}
@@ -57,7 +57,8 @@ func lookupsToOrder(o Options) (lookups []*relation.Relation) {
 
 // keyedUseOf describes an output that writes a stream with a Kafka key. Its consumers see the
 // records of each key in the order of arrival, so that order matters. keyedUseOf returns nil for
-// any other output, including the results of a GROUP BY.
+// any other output, including the results of a GROUP BY. The relation of an output always has a
+// Query.
 func keyedUseOf(out *relation.Output) *arrivalUse {
 	if r := out.Relation; out.Key != nil && !r.Updating && r.Query.Group == nil {
 		return &arrivalUse{input: r.Query.Input, key: out.Key}
@@ -80,6 +81,9 @@ func lowerJob(o Options, report *syntax.Report) *Pipeline {
 		return p
 	}
 
+	// The report is dropped, because the first form has already reported on the same script. A new
+	// job takes the second form by default. Preferred, from 'weir.order' = 'key', makes a running job
+	// switch to it too.
 	p.InKeyOrder = Lower(o, new(syntax.Report))
 	if p.InKeyOrder != nil {
 		p.InKeyOrder.Preferred, p.InKeyOrder.Declined = o.Script.Session.InKeyOrder, o.Script.Session.AcceptsArrival
@@ -99,6 +103,8 @@ func (l *lowering) inKeyOrder(r *relation.Relation, fields section) *relation.Jo
 	b := &bind.Binder{Report: l.report}
 	var equalities []*expr.Expr
 	for i, part := range j.KeyParts {
+		// value is the part as an expression over the input of that map. It is nil if the part cannot
+		// be written so, for example because it reads the record's key. The part then stays in On.
 		value, guards := l.guards.KeyPart(r, r.Join.Left, part.Left)
 		if value != nil && part.Left.Op != expr.Field {
 			field := left.Fields.Claim(fmt.Sprint("key_", i+1))

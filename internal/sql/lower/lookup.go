@@ -18,7 +18,8 @@ import (
 // lookups in the table of a topic.
 
 // matchesField holds the list of results when a changing row can match several rows of the
-// database. A further operator makes one row of each element.
+// database. The verb lookup keeps the key of such a row, so it can emit only one result for it. A
+// further operator makes one row of each element.
 const matchesField = "found"
 
 // Lookup is an operator that reads a jdbc table.
@@ -34,6 +35,8 @@ func (l *lowering) lookup(r *relation.Relation) stream {
 	s := l.relation(parent.Input)
 	l.operator(&s, r, role+"-left", r.Pos, describe(parent.Input.Facts)).setMap(parent.Carried())
 
+	// The result of a changing row is stored. An update or a deletion must retract what was emitted,
+	// and the database may have other rows by then.
 	var o section
 	if r.Updating {
 		o = l.stateful(&s, r, role, describe(parent.Input.Facts)+"; state is bounded by the rows of the input")
@@ -104,8 +107,9 @@ func (l *lowering) lookupPrefilter(r *relation.Relation) (all *expr.Expr) {
 }
 
 // lookupTable sets the keys that describe the table. If the rows of a file replace the table
-// (Table.File), it omits the settings for connecting to the database. It sets a placeholder for the
-// option stand_in instead, and the caller of Lower supplies the real rows.
+// (Table.File), it omits the settings for connecting to the database: all of the section postgres
+// or mysql except the name of the table, which the verb still requires. It sets a placeholder for
+// the option stand_in instead, and the caller of Lower supplies the real rows.
 func (l *lowering) lookupTable(verb section, k *relation.Lookup) {
 	settings := k.Table.Destination.Lookup
 	if k.Table.File != "" {

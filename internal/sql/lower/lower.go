@@ -100,14 +100,16 @@ type Pipeline struct {
 	// DeclaredViews names the views of the script.
 	DeclaredViews []string
 	// Probes has, with Options.Local, an entry for each aggregate without GROUP BY. An aggregate
-	// comes before those that read its results.
+	// comes before those that read its results. If a probe gets no row, the caller lowers the script
+	// again with that aggregate in Local.Empty, because SQL gives it a row even for an empty input.
 	Probes []Probe
 	// Reordered has the forms of the job in which some joins run in another order than the
 	// script's; see reordered.go. A form precedes those that reorder the same joins and more. The
 	// forms with Options.DimensionsFirst come last.
 	Reordered []*Pipeline
 	// Preferred is true in the form that a new job takes. MovesOn is true in a form that reorders a
-	// join written with ON, and not only joins written with commas.
+	// join written with ON, and not only joins written with commas. A job that runs the written
+	// order never switches to such a form.
 	Preferred, MovesOn bool
 	// HasMovableJoins is true if Options.DimensionsFirst has an effect. With that option, FactJoins
 	// names the last operator of each series of joins that it has changed; see dimensions.go.
@@ -191,6 +193,9 @@ func Lower(o Options, report *syntax.Report) *Pipeline {
 		Options: o, Pipeline: p, root: section{doc: &p.Document, value: p.Root}, built: map[*relation.Relation]stream{},
 		stateOf: map[*relation.Relation]string{},
 	}
+	// filterAfterJoins changes the relations, so it precedes the analyses. Those build on each other:
+	// a TTL needs event time, mini-batches and the needed columns depend on event time, and the
+	// guards use the readers that demand has found.
 	filterAfterJoins(o.Outputs)
 	l.expiry = newExpiry(o.Outputs, o.Script.Session)
 	l.chooseEventTime()
@@ -245,7 +250,7 @@ func Job(text syntax.Source, known *catalog.Catalog, report *syntax.Report) *Pip
 	ofJob.SkipsSelects = true
 	rememberColumns(&ofJob)
 
-	script := check.Check(text, &ofJob, false, report)
+	script := check.Check(text, &ofJob, false, report) // false: for a job, not for a single run
 	switch {
 	case script == nil:
 		return nil

@@ -23,11 +23,14 @@ func (l *lowering) over(r *relation.Relation) (s stream) {
 		s = l.steps(in)
 		l.operator(&s, r, "operands", r.Pos, describe(r.Facts)).setMap(slices.Concat(in.Columns, in.Hidden))
 	}
+	// The steps before the verb: retime sets the event time by which the calls are ordered, if the
+	// stream has another. orderFor sorts the input of calls that take their rows in arrival order,
+	// if the script asks for the order of time.
 	l.retime(&s, r, v.Role, v.Retime)
 	l.orderFor(&s, r, v.Role+"-sorted", arrivalUseOf(r))
 	about, ttl := l.overBound(r)
 	o := l.stateful(&s, r, v.Role, describe(r.Facts)+"; "+about)
-	s.tombstones = false
+	s.tombstones = false // the verb over ignores tombstones, so its results have none
 	o.setExpr("key", v.Key)
 	fields := o.sub("over").sub("select")
 	for _, column := range slices.Concat(r.Columns[:len(in.Columns)], r.Hidden) {
@@ -44,7 +47,7 @@ func (l *lowering) over(r *relation.Relation) (s stream) {
 	}
 	if !v.OnArrival {
 		o.key.HeadComment += "; results wait for the watermark"
-		l.inEventTime(r)
+		l.inEventTime(r) // records can be late here, so the sources need a policy for them
 	} else if l.timed[r] {
 		// The query wants the order of arrival, but the verb would sort an input with event time.
 		o.set("order", "arrival")

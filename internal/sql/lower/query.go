@@ -133,12 +133,14 @@ func aggregates(o section, list []relation.Aggregate) {
 // run adds a probe: a sink that shows the caller whether the aggregate has a row; see Local.Empty.
 func (l *lowering) group(s *stream, r *relation.Relation) {
 	g, in := r.Query.Group, r.Query.Input
+	// retime replaces the timestamp of a record, and the group replaces its key, before the arguments
+	// of the aggregates are computed. Inputs saves the values that depend on either in fields first.
 	if g.Inputs != nil {
 		l.operator(s, r, "inputs", g.Pos, describe(in.Facts)).setMap(g.Inputs)
 	}
 	l.retime(s, r, "group", g.Retime)
 	o := l.stateful(s, r, "group", describe(r.Facts)+"; "+l.bound(r))
-	s.tombstones = false
+	s.tombstones = false // the verb ignores the tombstones of a stream, and does not pass them on
 	o.setExpr("key", g.Key)
 	aggregates(o, g.Aggregates)
 	if g.Window != nil {
@@ -172,6 +174,8 @@ func (l *lowering) group(s *stream, r *relation.Relation) {
 // bound describes what limits the state of a group, and warns if nothing does.
 func (l *lowering) bound(r *relation.Relation) string {
 	switch g := r.Query.Group; {
+	// Closes is true for a group that has no window itself, but has the bound of an earlier window in
+	// its key. It frees the state of a key when that window is over; see finalAt.
 	case g.Window != nil, l.expiry.windows.Closes(r):
 		return endsWithWindow
 	case l.expiry.boundedByInput(r):

@@ -15,6 +15,8 @@ import (
 //
 // relation.RankKind tells these apart. Top keeps the best rows, and First passes the first row of a
 // stream. Regroup gives the rows of a top-N another key, and Rekey gives a table the key of a sink.
+// Rank.LatestWins marks a rank whose key is that of a sink, which gets the latest of the rows that
+// share the key.
 
 // rank writes a top-N or a deduplication.
 func (l *lowering) rank(r *relation.Relation) stream {
@@ -42,17 +44,20 @@ func (l *lowering) rank(r *relation.Relation) stream {
 		}
 		o.sub("deduplicate").set("within", within)
 	case relation.Regroup:
+		// The aggregate gives one whole row packed into a string, which the map unpacks again.
 		aggregates(o, k.Aggregates)
 		l.expiry.write(o, r)
 		l.operator(&s, r, "row", r.Pos, describe(r.Facts)).set("map", expression(k.Unpacked()))
 	case relation.Rekey:
 		o.set("last_row", latestOption(k))
 	}
-	l.finalAt(o, r)
+	l.finalAt(o, r) // sets final_at if the rows become final when a window ends
 	l.warnOfMixedWindows(r)
 	l.warnOfArrival(arrivalUseOf(r))
 	if l.timed[r] {
 		l.rankOrder(o, r)
+		// This breaks ties within a millisecond. It must follow rankOrder, because it does nothing
+		// for an operator that has the option order.
 		firstByAllDigits(o, k)
 	}
 	return s

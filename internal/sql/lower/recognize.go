@@ -16,6 +16,8 @@ import (
 func (l *lowering) recognize(r *relation.Relation) stream {
 	k := r.Recognize
 	s := l.relation(k.Input)
+	// Each of these calls adds an operator, if one is needed. A tombstone is no row, and must not
+	// reach the pattern. retime sets the event time that the match goes by, so it precedes the sort.
 	l.dropTombstones(&s, r)
 	l.retime(&s, r, "match", k.Retime)
 	l.orderFor(&s, r, "match-sorted", arrivalUseOf(r))
@@ -50,7 +52,7 @@ func (l *lowering) recognize(r *relation.Relation) stream {
 	if k.OnArrival {
 		o.set("order", "arrival")
 	} else {
-		l.inEventTime(r)
+		l.inEventTime(r) // a record can be late for the match, so the sources need on_late
 	}
 	return s
 }

@@ -96,6 +96,7 @@ func (l *lowering) until(verb section, r *relation.Relation) {
 	if !l.timed[r] {
 		verb.set("event_time", "false")
 	}
+	// A record can be late for a join with time bounds, so the sources need a policy for such records.
 	l.inEventTime(r)
 }
 

@@ -30,7 +30,7 @@ func reordered(text syntax.Source, known catalog.Catalog, order check.JoinOrder,
 	for _, choice := range orderChoices(order.Ranges) {
 		known.Reordered = choice
 		var report syntax.Report
-		script := check.Check(text, &known, false, &report)
+		script := check.Check(text, &known, false, &report) // false: for a job, not for a single run
 		if script == nil {
 			continue
 		}
@@ -77,7 +77,7 @@ func InPreferredOrder(text syntax.Source, known catalog.Catalog, written *check.
 		return nil
 	}
 
-	moved := check.Check(text, &known, false, new(syntax.Report))
+	moved := check.Check(text, &known, false, new(syntax.Report)) // false: EXPLAIN shows a job
 	if moved == nil || !isPreferred(written.JoinOrder, moved) || slices.ContainsFunc(moved.Last, showsKey) {
 		return nil
 	}

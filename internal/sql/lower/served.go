@@ -105,7 +105,8 @@ func aliasOf(out *servedOutput, all []*servedOutput) *relation.View {
 }
 
 // serves reports whether out serves r, which is a table or the rows of a view. It serves its target
-// table. It also serves a view that is its alias, or the materialized view that it writes.
+// table. It also serves a view that is its alias, or the materialized view that it writes. In both
+// cases the INSERT copies a whole view, so out.Whole is set.
 func (out *servedOutput) serves(r *relation.Relation) bool {
 	if r.Table != nil {
 		return r.Table.Origin == out.Target.Origin

@@ -33,6 +33,8 @@ func (l *lowering) source(r *relation.Relation) stream {
 
 	s := l.add(l.sources, l.operators, sourceName(r), t.Pos, describe(r.Facts))
 	l.relations[s.key.Value] = r
+	// The third field is Source.Loaded: a table without event time must be read before the lookups in
+	// it. endWith then checks the options 'scan.bounded.*', on which all sources must agree.
 	l.Sources = append(l.Sources, Source{s.key.Value, t, r.Updating && !l.timed[r]})
 	l.endWith(l.Sources[len(l.Sources)-1])
 	if t.IsFilled() {

@@ -9,9 +9,14 @@ import (
 )
 
 // This file handles two uses of time for rows that change. One is the time at which such a row
-// reads the table of FOR SYSTEM_TIME AS OF. The other is the wall clock in a SELECT list. An update
-// or a deletion must retract the row with the values that were emitted, but by then the clock has
-// moved on. So the verb map_once computes the row once and stores it.
+// reads the table of FOR SYSTEM_TIME AS OF. The other is a SELECT list that reads the wall clock,
+// as NOW() does, or PROCTIME(), which is the time of the row's last change. An update or a deletion
+// must retract the row with the values that were emitted, but by then both times have moved on. So
+// the verb map_once computes the row once and stores it.
+//
+// map_once accepts only a table. A step with a TTL whose old rows no reader needs emits just its
+// new rows, and stores no copy of them (expiry.omitsTable). Nothing is retracted after such a step,
+// so the SELECT list stays a plain map there.
 
 // lookupTime sets the time at which the left side of a temporal join reads its table.
 func (l *lowering) lookupTime(o section, r *relation.Relation) {
@@ -22,6 +27,8 @@ func (l *lowering) lookupTime(o section, r *relation.Relation) {
 		return
 	}
 
+	// History is empty if the script has not said how long to keep replaced versions. An explicit
+	// 'forever' has the same effect, but gets no warning.
 	history := "forever"
 	if connector.Expires(j.History) {
 		history = j.History
@@ -35,7 +42,8 @@ func (l *lowering) lookupTime(o section, r *relation.Relation) {
 	o.key.HeadComment += ", and by the versions in join.history"
 }
 
-// stamped writes a query that gives changing rows their PROCTIME().
+// stamped writes the step that windows.StampRows has put before a query that reads the PROCTIME()
+// of changing input rows. The step stores that time with each row, as a further column.
 func (l *lowering) stamped(r *relation.Relation) stream {
 	s := l.relation(r.Query.Input)
 	l.projectOnce(&s, r, "stamp")
@@ -43,9 +51,8 @@ func (l *lowering) stamped(r *relation.Relation) stream {
 }
 
 // stampsGroups reports whether the query r has PROCTIME() beside its aggregates, and those are a
-// table. project then stores the selected rows. It reports false if the group has a TTL and, to
-// save state, stores no copy of its results (omitsTable), or if a local run has replaced the group
-// by constants.
+// table. project then stores the selected rows. It reports false if no row is ever retracted: the
+// group omits its table, as explained above, or a local run has replaced it by constants.
 func (l *lowering) stampsGroups(r *relation.Relation) bool {
 	g := r.Query.Group
 	if g == nil || !r.Updating || l.expiry.omitsTable(r) || l.Local != nil && l.Local.Empty[g] {
@@ -55,8 +62,8 @@ func (l *lowering) stampsGroups(r *relation.Relation) bool {
 }
 
 // storesClock reports whether the query r selects the wall clock for rows that may be updated or
-// deleted, so that project must store them. It reports false if a step upstream has a TTL and, to
-// save state, stores no copy of its results (omitsTable).
+// deleted, so that project must store them. It reports false if a step upstream omits its table, as
+// explained above.
 func (l *lowering) storesClock(r *relation.Relation) bool {
 	if !r.Updating || !slices.ContainsFunc(l.demand.columns(r), relation.Column.ReadsClock) {
 		return false

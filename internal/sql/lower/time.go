@@ -45,6 +45,13 @@ func upstreamOfAny(all []*relation.Relation, matches func(*relation.Relation) bo
 // chooseEventTime decides which relations have event time. A table's WATERMARK takes effect if the
 // table is connected with a step that measures time, as a window or a TTL does. Otherwise it is
 // ignored, which saves the cost of event time, unless the script's settings ask for it.
+// DeclaredTime asks for it directly. InTimeOrder ('weir.order' = 'time') makes steps such as GROUP
+// BY wait for the watermark. In a job, as opposed to a local run, it also gives event time to the
+// tables without a WATERMARK on whose order a result depends (addKafkaTime).
+//
+// Beside l.timed, it fills two sets for eventTime. l.timedWithoutTTL has the relations that would
+// have event time even without TTLs. In those of l.validTimes, a record without a valid time is an
+// error.
 func (l *lowering) chooseEventTime() {
 	all := relationsOf(l.Outputs)
 

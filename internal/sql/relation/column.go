@@ -23,7 +23,8 @@ type Column struct {
 	// FromKey reads it from their keys alone. It is nil unless the column is constant or in Facts.Key.
 	FromKey *expr.Expr
 	// SpellsKey is a part of the key whose different values give the column different values, or
-	// nil. For the column 'shop-' || id, that is id. It is valid only in a relation with a Query.
+	// nil. For the column 'shop-' || id, that is id. The column can then stand for that part in
+	// the PRIMARY KEY of a sink. SpellsKey is valid only in a relation with a Query.
 	SpellsKey *expr.Expr
 	Timing    eventtime.Timing
 	// Source is set if the column is a part of the key of a group, and tells how that part is
@@ -31,9 +32,11 @@ type Column struct {
 	// is a window bound.
 	Source *KeySource
 	// Repeats is true if the column is computed from a window bound in local time that two windows
-	// can share, as they do when the clocks go back.
+	// can share, as they do when the clocks go back. With such a column in the PRIMARY KEY of a sink,
+	// one window may replace the other, which inserts.checkRepeatedHour reports.
 	Repeats bool
-	// IsProcTime is true if the column is PROCTIME(), or selects such a column unchanged.
+	// IsProcTime is true if the column is PROCTIME(), or selects such a column unchanged. ORDER BY
+	// on it means the order of arrival, and FOR SYSTEM_TIME AS OF on it means the current rows.
 	IsProcTime bool
 	// Over has the PARTITION BY and the ORDER BY if the column is the result of ROW_NUMBER, RANK or
 	// DENSE_RANK.
@@ -45,7 +48,8 @@ type Column struct {
 	// USING (id), the bare name means the merged column.
 	Qualified bool
 	// CarriedAs is set for a column of an input of a join or of UNNEST. It is the field under which
-	// that step passes the column on. The step does so only if Use has been called; see Side.
+	// that step passes the column on. The step does so only if Use has been called, which adds the
+	// column to Side.Used. Reference calls Use, whereas copying Read does not.
 	CarriedAs string
 	Use       func()
 }

@@ -20,7 +20,7 @@ import (
 // a column that has one, for such a time plus or minus a constant interval of at most
 // expr.MaxShift, and for COALESCE, GREATEST or LEAST of such times.
 func TimingOf(e *expr.Expr, inputs []Column) eventtime.Timing {
-	e = expr.Unrefined(e)
+	e = expr.Unrefined(e) // a cast from milliseconds to a finer precision does not move the time
 	for _, in := range inputs {
 		if in.Timing.Known && in.Read.Text == e.Text {
 			return in.Timing
@@ -50,7 +50,9 @@ func timingOfChoice(e *expr.Expr, inputs []Column) eventtime.Timing {
 		t = merged
 	}
 
-	// The mark keeps this timing from changing the plan of a running job; see Timing.Inferred.
+	// With this timing, some later steps could wait for the watermark and emit final rows. Running
+	// jobs have the state of the form that emits at once, so Inferred only permits the other form,
+	// and does not choose it; see Timing.Inferred.
 	t.Inferred = true
 	return t
 }
@@ -148,8 +150,8 @@ func windowColumnsInUTC(w *eventtime.Window, closed bool) []Column {
 		}
 		columns[i].Timing = t
 	}
-	// A CUMULATE with several steps has several windows with the same start. That column therefore
-	// identifies no window, and only a range is known for its lag.
+	// A CUMULATE with several steps (NeedsGroup) has several windows with the same start. That
+	// column therefore identifies no window, and only a range is known for its lag.
 	if w.Cumulates() && w.NeedsGroup() {
 		columns[0].Timing = eventtime.Timing{Known: true, Lag: eventtime.Span{Lower: 0, Upper: w.Size - 1}}
 	}

@@ -54,14 +54,18 @@ type Join struct {
 	// OnArrival is true for a regular join that does not wait for the watermark.
 	OnArrival bool
 	// Movable is true for the inner joins of a FROM whose tables can also be joined in another order
-	// than the written one. The key of the join's results depends on the order.
+	// than the written one. The key of the join's results depends on the order. Package lower uses
+	// the flag to find the outputs without key columns, whose keys and partitions show that order.
 	Movable bool
 	// LeftIsParameters is true if the join computes a correlated subquery, such as one with y.price
-	// > x.price. Its left side then has the distinct values of x.price, the parameters.
+	// > x.price. Its left side then has the distinct values of x.price, the parameters. If a
+	// parameter becomes final, the join must keep it for the TTL of the group or rank that reads the
+	// join; see setRest in package lower.
 	LeftIsParameters bool
 	// CountsChangingRows is true if the join adds the value of a scalar subquery whose rows can be
 	// updated or deleted. More than one row is an error there, and the subquery may have two for a
-	// moment if a new row arrives before the old one leaves.
+	// moment if a new row arrives before the old one leaves. A job therefore refuses such a join,
+	// and only a local run accepts it.
 	CountsChangingRows bool
 
 	// KeyParts has the equalities that make up the key of a join that is not Regular.
@@ -72,7 +76,9 @@ type Join struct {
 	// without which the query does not read that value. If the join fails for a row that does not meet
 	// them, the error is ignored; see analysis.Guards.
 	ReadIf []*expr.Expr
-	// Infers is true if the time bounds may also rely on timings with eventtime.Timing.Inferred.
+	// Infers is true if the time bounds may also rely on timings that are only derived, as through a
+	// union (eventtime.Timing.Inferred). That can make an interval join of what would otherwise be a
+	// regular one, which has other state.
 	Infers bool
 }
 

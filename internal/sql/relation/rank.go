@@ -16,13 +16,15 @@ type RankKind uint8
 const (
 	// Top keeps the best rows by Rank.By, or with Rank.OnArrival the last one.
 	Top RankKind = iota
-	// First passes the first row of a stream.
+	// First passes the first row of each partition of a stream. That row never changes, so the result
+	// is a stream, whereas the other kinds give a table.
 	First
 	// Regroup gives the rows of a top-N another key. It runs as an aggregate, Rank.Aggregates,
-	// whose result is one whole row packed into a string; see Rank.Unpacked.
+	// whose result is one whole row packed into a string; see Rank.Unpacked. Release 0.3.0 planned
+	// this step, and running jobs have its state; check/inserts/rank_key.go says where it is used.
 	Regroup
-	// Rekey gives a table the key of a sink. Rank.Key is then the key as the sink writes it, and
-	// not a ROW of a partition.
+	// Rekey gives any table the key of a sink, and runs as the verb last_row. Rank.Key is then the key
+	// as the sink writes it, and not a ROW of a partition.
 	Rekey
 )
 
@@ -50,11 +52,15 @@ type Rank struct {
 	// field expr.PlaceField has the function's result.
 	Ties string
 	// Deduplicates is true if the rank keeps only the first or the last row of a partition in the
-	// order of time. OnArrival is true if that time is PROCTIME().
+	// order of time. TTL then applies even without PARTITION BY, unlike in a top-N. OnArrival is true
+	// if that time is PROCTIME(), so that the order of arrival decides which row is kept.
 	Deduplicates, OnArrival bool
 	// LatestWins is true if Key is that of a sink, which gets the latest of the rows that share it.
+	// Such a step is no ranking of the query: it has no TTL, and closes no windows. LatestWins is set
+	// for each Rekey, and for the Top with which release 0.3.0 gave a regular join the key of a sink.
 	LatestWins bool
-	// UniqueKey is true if no two rows of the input can have the same key in that sink.
+	// UniqueKey is true if no two rows of the input can have the same key in that sink. The
+	// operator declares that as "unique", so that no edit needs to know which row came last.
 	UniqueKey bool
 	// TTL limits the state. It is a duration, connector.Forever, or empty.
 	TTL string

@@ -100,14 +100,16 @@ type Facts struct {
 	// Timed is true if the tables upstream of the relation have a WATERMARK.
 	Timed bool
 	// Grows is true downstream of a regular join or a set operation whose result can get a further
-	// row for each record of a stream.
+	// row for each record of a stream. A join treats such a table like a stream: it is a regular
+	// join, does not broadcast that table, and applies the session's TTL to its rows.
 	Grows bool
 
 	// Branches counts the inputs of the unions and joins upstream of the relation. A view counts
 	// again for each use.
 	Branches int
 	KeyForm  KeyForm
-	// Versioned is true for a table whose changes have the event times of their rows.
+	// Versioned is true for a table whose changes have the event times of their rows. Only such a
+	// table can be looked up as of the event time of a record.
 	Versioned bool
 	// Loadable is true for a table that a job can read to its end before the first lookup in it. It
 	// is computed only from topics of changing rows that have no WATERMARK.
@@ -145,7 +147,8 @@ type Query struct {
 	// Once is true if the columns of a changing row are computed only when the row is new, and then
 	// stored. A retraction then has the same values, even for a column such as PROCTIME().
 	Once bool
-	// DropsNulls is true if Where leaves out the rows that violate NOT NULL in a sink.
+	// DropsNulls is true if Where leaves out the rows that violate NOT NULL in a sink. The job then
+	// counts the rows that this filter drops.
 	DropsNulls bool
 }
 
@@ -200,7 +203,8 @@ type Output struct {
 	First *syntax.Order
 	// Metadata has the columns of Relation that set the topic, the timestamp or the headers of a record.
 	Metadata []syntax.ColumnDef
-	// Whole is set for an INSERT of all rows and columns of a view.
+	// Whole is set for an INSERT of all rows and columns of a view. If the target is served, clients
+	// may then read it under the view's name too; see aliasOf in package lower.
 	Whole *View
 }
 

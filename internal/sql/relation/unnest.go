@@ -58,7 +58,9 @@ type Lookup struct {
 	By []Column
 	// On has the further conditions, and may be nil.
 	On *expr.Expr
-	// Outer is true for LEFT JOIN, and Unique if By covers the PRIMARY KEY.
+	// Outer is true for LEFT JOIN, and equals Outer of the Unnest. Unique is true if By covers the
+	// PRIMARY KEY. A second match is then a record error, and the rows of a parent that is a table keep
+	// their keys. Without Unique, the position of the match is added to those keys.
 	Outer, Unique bool
 
 	// Used has the names of the columns that the query reads.

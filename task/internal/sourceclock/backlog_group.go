@@ -32,7 +32,8 @@ type backlogGroup struct {
 // timestamps for a source without event time.
 type readProgress struct {
 	// arrivals is a counter. It rises whenever a record is read that was not known to be in Kafka
-	// before, and so stays the same while a known backlog is read.
+	// before, and so stays the same while a known backlog is read. Only a rise starts a new
+	// sighting, because the records of a known backlog were in Kafka at the previous one already.
 	arrivals int64
 	// greatest is the greatest time of any record. greatestOfStreams leaves out a table without event
 	// time until that table has changed, because its timestamps may be those of a snapshot.
@@ -92,7 +93,8 @@ func readProgressIn(w *record.Watermark, index int) readProgress {
 }
 
 // formBacklogGroups gives a group to each source that needs a front. Every subtask gets the same
-// groups in the same order.
+// groups in the same order. The front of a source follows its one backlogGroup, whereas its
+// partitions count in all of its backlogGroups, which are those that have it in met.
 func (c *Clock) formBacklogGroups() {
 	for i, met := range c.opts.Plan.Fronts() {
 		if met == nil {
@@ -110,6 +112,7 @@ func (c *Clock) formBacklogGroups() {
 			}
 		}
 		c.sources[i].backlogGroup = c.backlogGroups[known]
+		// Front.Current advances in steps of currentStep, so the clock is updated at least that often.
 		c.tick = min(c.tick, currentStep)
 	}
 }

@@ -95,8 +95,12 @@ type source struct {
 	// loads is true for a table whose initial content others wait for. awaited is true for a table
 	// that each attempt reads to its end before a lookup takes records of the stream.
 	table, loads, awaited bool
-	// filled is true if the topic has all its records before the job reads it. mayBeLate is true if
-	// a record, or a result that it causes, can be late for an operator.
+	// filled is true if the topic has all its records before the job reads it. With event time, a
+	// partition is then finished at its end, and holds no watermark back any more.
+	//
+	// mayBeLate is true if a record, or a result that it causes, can be late for an operator. A
+	// replay then takes extra care that a fast clock does not raise the watermark (hindsight.go). If
+	// it is false, the event time may serve only TTLs, which changes who waits for it (unread.go).
 	filled, mayBeLate bool
 	// tellsGreatest is true if the source puts its greatest Kafka timestamp into Watermark.Greatest.
 	// All subtasks then expire keys by the same time, whichever records they get. It is false if the
@@ -116,7 +120,9 @@ type source struct {
 	// relay is nil unless the watermarks wait for those records.
 	writers []string
 	relay   *relay
-	// initial is the stamp of preloaded rows.
+	// initial is the stamp of preloaded rows, which sorts them before other records. With event time
+	// they are due at record.Beginning, so that a join finds them for a record of any time. Without,
+	// they are due at record.Initial, by which a step with a TTL recognizes them as undated.
 	initial *record.Stamp
 	// watermark is that of the last Update, and previous that of the one before.
 	watermark, previous record.Watermark
@@ -169,6 +175,8 @@ func New(o Options) *Clock {
 			c.tick = min(c.tick, 100*time.Millisecond)
 		}
 	}
+	// findReaders needs the groups, findRelays needs both kinds of groups, and add needs the groups,
+	// the readers and the relays.
 	c.formGroups()
 	c.findReaders()
 	c.formBacklogGroups()
@@ -258,6 +266,7 @@ func (c *Clock) Read(b *record.Batch) error {
 	if s := &c.sources[b.At.Source]; p == nil && s.timed() {
 		return &AddedPartitionError{Source: s.name, Partition: b.At.Partition}
 	} else if p == nil {
+		// Measured with an InitialEnd of 0: an added partition has no initial rows of a table.
 		p = c.add(b.At, record.Clock{Watermark: record.NoTime, Greatest: record.NoTime, Measured: true}, record.NoTime)
 	}
 	c.measure(p)
@@ -265,6 +274,8 @@ func (c *Clock) Read(b *record.Batch) error {
 	wall, watch := c.now()
 	p.wall = wall.UnixMilli()
 	c.moved = watch
+	// Find the records of fast clocks before estimate or Stamp lets any time advance the clock.
+	// survey looks for short spikes in the Kafka timestamps, and review does more in a replay.
 	if p.source.time != nil {
 		c.survey(p, b.Records)
 		c.review(p, b.Records)
@@ -347,6 +358,10 @@ func (c *Clock) Bound() { c.bounded = true }
 
 // Update recomputes the watermarks and pauses or resumes partitions. others has what Job last
 // returned in each other subtask. Update returns when it must be called again at the latest.
+//
+// Each phase uses the results of the one before. look finds the idle partitions. The groups then
+// combine the progress of all partitions of the job, and update lets each partition follow its
+// groups. The readers come last, because they start from the raised watermarks.
 func (c *Clock) Update(others []*record.Watermark) time.Time {
 	wall, watch := c.now()
 	for _, p := range c.partitions {
@@ -421,6 +436,7 @@ func (c *Clock) look(p *partition, wall, watch time.Time) {
 	if end, known := c.opts.Input.End(p.at); known && !c.bounded && p.cut == nil {
 		// The stored end may belong to a longer log that has since been recreated or truncated. Later
 		// changes would otherwise count as initial rows, and checkpoints would show a loading table.
+		// In a bounded run or a replay, End may be where the run stops, and not the end of the log.
 		p.clock.InitialEnd = min(p.clock.InitialEnd, end)
 	}
 	// The partition is caught up, so it has passed these ends. No batch shows that if the last

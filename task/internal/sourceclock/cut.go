@@ -19,9 +19,12 @@ import (
 // cutEnd is the part of a partition that serves a cut.
 type cutEnd struct {
 	// clock is that of the cut. It is not Timed if the cut has no watermark for the partition.
-	clock   record.Clock
+	clock record.Clock
+	// reached is true once the partition is read up to the cut. Only then do raiseToCut and
+	// frontAtCut apply.
 	reached bool
-	// active is true if the partition is not quiet. interim is true if any partition is active.
+	// active is true if the partition still gets records after an interim cut. It then follows no
+	// other partition, in its watermark or in its front. interim is true if any partition is active.
 	active, interim bool
 }
 
@@ -70,7 +73,12 @@ func (c *Clock) AtCut() bool {
 func (p *partition) atCut() bool { return p.cut != nil && p.cut.reached }
 
 // leadToCut returns the progress that a partition reports to its groups if its input ends at a cut.
-// Once it has reached the cut it cannot advance, so no other partition pauses for it.
+// Once it has reached the cut it cannot advance, so Lead.Watermark is record.EndOfTime, and no other
+// partition pauses for it.
+//
+// A partition that follows the others rises to the lower of two times: the lowest Lead.Slowest and
+// the greatest Lead.Furthest of its group. If it is such a follower itself, it leaves Slowest once
+// it is at the cut, or its own old time would keep it from rising.
 func (p *partition) leadToCut() record.Lead {
 	lead := record.Lead{Watermark: p.watermark(), Slowest: p.clock.Greatest, Furthest: p.clock.Greatest}
 	if p.cut.reached {
@@ -82,9 +90,10 @@ func (p *partition) leadToCut() record.Lead {
 	return lead
 }
 
-// readProgressToCut adjusts the progress of a partition whose input ends at a cut. Even a quiet
-// partition counts in slowestActive until it is at the cut. The job's slowestActive therefore
-// becomes record.EndOfTime only when all partitions are there, which frontAtCut tests.
+// readProgressToCut adjusts the progress (backlog_group.go) of a partition whose input ends at a
+// cut. slowestActive is normally the time that all partitions have reached, apart from the quiet
+// ones. Here even a quiet partition counts in it until it is at the cut. The job's slowestActive
+// therefore becomes record.EndOfTime only when all partitions are there, which frontAtCut tests.
 func (p *partition) readProgressToCut(r readProgress) readProgress {
 	r.slowestActive = p.greatest()
 	if p.cut.reached {
@@ -96,7 +105,9 @@ func (p *partition) readProgressToCut(r readProgress) readProgress {
 // raiseToCut raises the watermarks of a partition that has reached the cut.
 //
 // A partition with event time takes the watermark that the cut has for it. If it was idle then, or
-// has no event time, it follows the other partitions instead, unless it is active.
+// has no event time, it follows the other partitions instead, unless it is active. With event time
+// it rises as leadToCut describes. Without, it rises to the greatest time in its backlog group,
+// leaving out the tables without event time that have only their initial rows (greatestOfStreams).
 func (p *partition) raiseToCut(wall time.Time) {
 	s, followed := p.source, record.NoTime
 	switch {
@@ -122,7 +133,18 @@ func (p *partition) raiseToCut(wall time.Time) {
 	}
 }
 
-// frontAtCut returns the front that a partition would have after a long quiet period.
+// frontAtCut returns the front that a partition would have after a long quiet period. It applies
+// the rules of front.go without their waiting periods. next has the partition's own time, at which
+// an active partition stays. The caller has checked that the source has a backlog group.
+//
+//   - Settled passes the partition's own records, and follows the other partitions as far as the
+//     slowest one that is not at the cut. It does so only if the settings of the source let a quiet
+//     partition follow the others (followsData).
+//   - Released stays with Settled until all partitions are at the cut. No record can come then, so
+//     it lets all queued records go.
+//   - Read passes the greatest time of the group, because this partition has nothing left to read.
+//
+// A front passes only the records before it, so 1 is added to a time that it must pass.
 func (p *partition) frontAtCut(next record.Front) record.Front {
 	if p.cut.active {
 		return next

@@ -42,7 +42,9 @@ func (p *partition) estimate(records []record.Record, now instant) (stamped bool
 	}
 
 	last, s := times.last, p.future.survey
-	// More records follow, and they may still show that the last jump came from a fast clock.
+	// More records follow, and they may still show that the last jump came from a fast clock. They
+	// are in Kafka, or in the rest of a fetch that is delivered as several batches (s.undelivered).
+	// s.trusted is the estimate that this whole fetch would have given as one batch.
 	if p.offset < p.end || s.undelivered > 0 {
 		last = min(times.trusted(), s.trusted)
 	}
@@ -102,6 +104,9 @@ func (p *partition) markInitial(records []record.Record) {
 // clock for defaultQuiet. A mirror that lags behaves like that. A producer that loads history does
 // not, because its timestamps advance at another pace than the wall clock. A quiet partition lets
 // Front.Settled rise only after it has been quiet for at least steadyLag; see partition.settled.
+//
+// The measurement began at the moment p.lagging, with the lag p.firstLag. It begins again if the lag
+// drifts from that, or if the partition has not been read to its end recently (isStale).
 func (p *partition) noteSteadyLag(watch time.Time) {
 	if p.reach.isStale(watch) || (p.quiet.lag-p.firstLag).Abs() > defaultQuiet {
 		p.steadyLag, p.firstLag, p.lagging = 0, p.quiet.lag, watch
@@ -115,8 +120,9 @@ func (p *partition) noteSteadyLag(watch time.Time) {
 // mirror that is three hours behind can thus pause for three hours before its keys expire.
 //
 // A lag beyond maxLag counts as zero, unless the partition has received records since the attempt
-// began (arrived). Otherwise a partition whose last record was written long ago would look like a
-// lagging mirror, and a backfill of its topic would expire no key for a day.
+// began (arrived): it is past startEnd, the first end offset of the attempt, which is -1 while
+// unknown. Otherwise a partition whose last record was written long ago would look like a lagging
+// mirror, and a backfill of its topic would expire no key for a day.
 func (p *partition) noteLag(now time.Time) {
 	lag, arrived := now.Sub(time.UnixMilli(p.clock.Greatest)), p.startEnd >= 0 && p.offset > p.startEnd
 	// The idle period covers a short lag anyway.

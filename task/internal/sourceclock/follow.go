@@ -26,7 +26,8 @@ import (
 type quiet struct {
 	silence
 	// trails has one element for each group whose records reach the same steps as those of this
-	// source (source.meets).
+	// source (source.meets). A trail (trail.go) finds the greatest event time that has been in Kafka
+	// for its age, which is the idle period of its group.
 	trails []trail
 	offer  offer
 	// lag is how far a partition without event time is behind the wall clock; see noteLag. The
@@ -44,7 +45,8 @@ type offer struct {
 }
 
 // endSilence notes that the last batch had an event time. If the partition had been without one for
-// at least the age of a trail, that trail notes the time at which it has resumed; see lead.
+// at least the age of a trail, that trail notes the first event time after the silence; see lead.
+// The age is subtracted because a trail stands for the times of one idle period ago.
 func (p *partition) endSilence(now time.Time) {
 	gap := now.Sub(p.quiet.since)
 	p.quiet.interrupt(now)
@@ -67,7 +69,7 @@ func (p *partition) endSilence(now time.Time) {
 // the others far back.
 func (p *partition) lead(t *trail, now time.Time) record.Lead {
 	t.advance(now)
-	if p.cut != nil {
+	if p.cut != nil { // in a replay, the result must not depend on periods of silence (cut.go)
 		return p.leadToCut()
 	}
 
@@ -89,9 +91,10 @@ func (p *partition) lead(t *trail, now time.Time) record.Lead {
 // follow raises the watermark of an idle partition. It also raises the separate watermarks that the
 // partition has for joins that read it as a table (reader.go).
 //
-// If the job writes the topic itself, each rise needs a round of the relay, which waits for
-// checkpoints. The estimate of such a topic therefore stops at the greatest time of any record,
-// instead of following the wall clock forever.
+// If the job writes the topic itself (p.hold is set), each rise needs a round of the relay
+// (relay.go), which waits for checkpoints. The estimate of such a topic therefore stops at the
+// greatest time of any record, instead of following the wall clock forever. Such a source has a
+// backlogGroup, because findRelays gives a source without event time a relay only then.
 func (p *partition) follow(now time.Time) {
 	followed := p.followed(p.source.group, &p.quiet.offer, now)
 	if p.hold != nil && p.source.estimated() { // each rise costs checkpoints
@@ -112,6 +115,7 @@ func (p *partition) followed(g *group, waiting *offer, now time.Time) int64 {
 	reached := p.caughtUp.Add(p.quiet.horizon().Sub(p.quiet.checked)).UnixMilli()
 	if !s.time.FollowClock {
 		// Going beyond the slowest active partition would close no window, and could make records late.
+		// The group's times come from trails, so they were in Kafka one idle period ago.
 		latest := offer{time: min(g.job.Slowest, g.job.Furthest), arrived: now.Add(-s.time.Idle)}
 		reached = min(reached, p.confirm(waiting, latest))
 	}
@@ -143,9 +147,13 @@ func (p *partition) confirm(waiting *offer, latest offer) (confirmed int64) {
 }
 
 // Continue copies what the clock previous knows about idleness, for the partitions that both clocks
-// have. previous must belong to a plan with the same sources, and must not be used afterwards. The
-// time between the two clocks counts as an outage, because the new clock's Observer (silence.go)
-// did not have the partitions in sight then.
+// have. An offline run calls it after a restart, so that the restart does not change which records
+// are late. The watermark of a source with event time is not copied, because the checkpoint has
+// restored it. For a source without event time, the checkpoint has no watermark.
+//
+// previous must belong to a plan with the same sources, and must not be used afterwards. The time
+// between the two clocks counts as an outage, because the new clock's Observer (silence.go) did not
+// have the partitions in sight then.
 func (c *Clock) Continue(previous *Clock) {
 	for i, old := range previous.backlogGroups[:min(len(previous.backlogGroups), len(c.backlogGroups))] {
 		c.backlogGroups[i].sightings.list = slices.Clone(old.sightings.list)

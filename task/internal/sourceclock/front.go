@@ -25,11 +25,15 @@ const (
 	defaultQuiet = 10 * time.Second
 	// releaseDelay is how long Front.Released waits after the quiet period before it rises.
 	releaseDelay = 3 * time.Second
-	// A partition that has not been read to its end for staleAfter counts as having a backlog.
+	// A partition that has not been read to its end for staleAfter counts as having a backlog. Steps
+	// with a TTL then sort their input, instead of taking records as they arrive.
 	staleAfter = 3 * time.Second
-	// maxUnseen replaces staleAfter while no unread record is known, as while a broker is down.
+	// maxUnseen replaces staleAfter while no unread record is known, as while a broker is down. A
+	// short outage thus does not stop the results of steps with a TTL. After a longer one, the job
+	// must assume that records have piled up.
 	maxUnseen = 5 * time.Minute
-	// currentStep is the precision of Front.Current. Each change of it costs a message on every channel.
+	// currentStep is the precision of Front.Current, the wall-clock time at which there was no
+	// backlog. Each change of it costs a message on every channel.
 	currentStep = 250 * time.Millisecond
 	// noRecords stands in as the greatest time of sources that have no records. It lies just after
 	// record.Initial, the due time of a table's initial rows, so that the front can pass those rows
@@ -65,7 +69,7 @@ func (p *partition) ownTime() int64 {
 	switch {
 	case !p.source.estimated() || p.finished:
 		return p.watermark()
-	case p.hold != nil:
+	case p.hold != nil: // the job writes the topic, and only times that relay.go has released count
 		return min(p.clock.Greatest, p.clock.Watermark)
 	}
 	return p.greatest()
@@ -73,7 +77,8 @@ func (p *partition) ownTime() int64 {
 
 // greatest returns the time that the records of the partition have reached. That is normally
 // clock.Greatest. If all Kafka timestamps of a partition without event time run ahead of the wall
-// clock, the estimate may have ignored them, and so latest counts instead.
+// clock, the estimate may have ignored them. p.latest, the greatest Kafka timestamp that is not from
+// a single fast producer, then counts instead.
 func (p *partition) greatest() int64 {
 	if p.latest > p.wall+p.source.tolerated { // an estimate ignores times beyond time.ahead
 		return p.latest
@@ -118,6 +123,9 @@ func (s *source) followsData() bool { return s.estimated() || s.time.Idle > 0 &&
 // updateFront recomputes the front of a partition. Read, Settled and Released start at the
 // partition's own time. They follow the other partitions only once it has been read to its end, and
 // not while it preloads, is at its cut or waits for the job's own writes. The front never falls.
+//
+// A front covers only the times before it. Here and below, 1 is added to the time of a record so
+// that the front passes that record.
 func (p *partition) updateFront(now instant, feed Feed) {
 	s, own := p.source, p.ownTime()
 	next := record.LastFront()
@@ -146,6 +154,8 @@ func (p *partition) updateFront(now instant, feed Feed) {
 	case p.atCut():
 		next = p.frontAtCut(next)
 	case p.awaitsRelay():
+		// own is the watermark that the relay has released. Adding the disorder gives the record time
+		// from which it was derived. Read makes no record late, so it needs no such margin.
 		next.Read = own + s.disorder
 	case !p.reach.wall.IsZero():
 		next.Settled = max(own, p.settled())
@@ -161,7 +171,8 @@ func (p *partition) updateFront(now instant, feed Feed) {
 }
 
 // settled returns the time to which Front.Settled may rise because the partition is quiet, or
-// record.NoTime. It stays behind the slowest partition that still gets records.
+// record.NoTime. It stays behind the slowest partition that still gets records. A mirror that
+// is always p.steadyLag behind the wall clock must be quiet for at least that long.
 func (p *partition) settled() int64 {
 	s := p.source
 	period := max(s.quietPeriod(), s.time.Disorder, p.steadyLag)

@@ -23,6 +23,8 @@ import (
 // A record that is not ahead, within the source's tolerance, is called punctual.
 
 const (
+	// longRun and longRunMillis serve the last case above. Without that case, times that jump a year
+	// ahead and stay there would have to advance by another year before they are believed.
 	longRun, longRunMillis = 1000, 60_000
 	// usualAhead is the default of time.ahead. A user who sets a greater value expects times in the
 	// future, so that value also becomes the tolerance.
@@ -32,7 +34,9 @@ const (
 // future is what a partition knows about its records that are ahead. A checkpoint stores only the
 // field awaited.
 type future struct {
-	// follows is true if the times of the partition run ahead. judged is false until the first record.
+	// follows is true while the times of the partition run ahead. Every record that is ahead is then
+	// believed, until a punctual one comes. judged is false until the first record of the attempt,
+	// at which believed derives follows and last from the restored clock.
 	follows, judged bool
 	// punctual is true once a record was not ahead. last is the last time that was believed.
 	punctual bool
@@ -71,8 +75,8 @@ func (s *source) tolerance() int64 {
 
 // writtenAt returns the best guess of when r was written, against which its time is judged. For a
 // record in a spike (spikes.go), that is the Kafka timestamp of the record after the spike. For one
-// that Clock.Early has reported, it is its own Kafka timestamp. Otherwise it is the wall clock,
-// which also bounds the two other answers.
+// that Clock.Early has reported, it is its own Kafka timestamp. Otherwise it is p.wall, the wall
+// clock when the last batch was read, which also bounds the two other answers.
 func (p *partition) writtenAt(r *record.Record) int64 {
 	if s := p.future.spikeAt(r.Offset); s != nil {
 		return min(s.written, p.wall)
@@ -92,6 +96,7 @@ func (p *partition) believed(r *record.Record) int64 {
 	f, tolerance := &p.future, p.source.tolerated
 	t, written := r.Timestamp, p.writtenAt(r)
 	if !f.judged {
+		// p.latest is the greatest believed Kafka timestamp of a partition without event time.
 		f.judged, f.last = true, max(p.clock.Greatest, p.latest)
 		f.follows = f.last > written+tolerance
 	}
@@ -170,11 +175,12 @@ func (p *partition) reportFuture(offset int64, records int) {
 	counters.Add(notice.FutureTime, int64(records-1))
 }
 
-// believeLast handles a partition that is read to its end, and whose last records were ahead and
-// have not raised the watermark. No further record may come to confirm their time, so it is
-// believed once the wall clock has reached it. If the wall clock had passed it already when they
-// were read, the partition must also be quiet. Until then, a partition with event time advances
-// with presentTime.
+// believeLast handles a partition that is read to its end (p.caughtUp is set), and whose last
+// records were ahead and have not raised the watermark. No further record may come to confirm their
+// time, so it is believed once wall, the present wall clock, has reached it. If the wall clock had
+// passed it already when they were read (p.wall), the partition must also have been without records
+// for its quiet period (source.quietPeriod). Until then, a partition with event time advances with
+// presentTime.
 //
 // In a replay up to a cut, the time is believed only if the running job had believed it too
 // (cutEnd.allows).
@@ -220,7 +226,8 @@ func (p *partition) presentTime() int64 {
 	return record.NoTime
 }
 
-// advanceTo advances the clock between two batches.
+// advanceTo advances the clock between two batches. It also updates the trails (trail.go), as
+// Clock.Done does after a batch, or idle partitions could not follow the new time.
 func (p *partition) advanceTo(t int64) {
 	p.observe(t)
 	for i := range p.quiet.trails {
@@ -232,7 +239,8 @@ func (p *partition) advanceTo(t int64) {
 // record late. It sets the stored clock aside until the next record shows whether such times are
 // normal here (resolveDoubt). Meanwhile the partition has the watermark lowest, which is the stored
 // one of its source, and which no operator has passed. If that is in the far future too, the wall
-// clock takes its place.
+// clock takes its place. A watermark above record.MaxTime is a marker and not an event time, so it
+// is left alone.
 func (p *partition) doubt(lowest int64, wall time.Time) {
 	far := wall.UnixMilli() + record.FarFuture + p.source.tolerated
 	if p.clock.Watermark <= far || p.clock.Watermark > record.MaxTime {

@@ -42,7 +42,9 @@ func (c *Clock) formGroups() {
 	}
 }
 
-// findGroup returns the group that equals g, and adds g if there is none.
+// findGroup returns the group that equals g, and adds g if there is none. It need not compare
+// buffers: two sources with the same met share a step that waits for the watermark, so it is true
+// for both.
 func (c *Clock) findGroup(g *group) *group {
 	for _, other := range c.groups {
 		if other.idle == g.idle && slices.Equal(other.met, g.met) {
@@ -75,6 +77,7 @@ func (c *Clock) updateGroups(others []*record.Watermark, now time.Time) {
 		g.own = noLead()
 	}
 	for _, p := range c.partitions {
+		// The partition has one trail for each group in meets, in the same order.
 		for i, g := range p.source.meets {
 			g.own = combine(g.own, p.lead(&p.quiet.trails[i], now))
 		}

@@ -16,7 +16,9 @@ import (
 //
 // So a jump of the timestamps counts as a fast clock if later records fall back again. Until enough
 // later records are seen, the records from the jump on are undecided. A review is one pass that
-// judges a batch, together with the fetched records that follow it.
+// judges a batch, together with the fetched records that follow it. A jump or a fall counts only if
+// it exceeds the tolerance (source.tolerated), the milliseconds by which a punctual record may be
+// ahead.
 
 // hindsight finds the records of a partition that were ahead when the job read them.
 type hindsight struct {
@@ -47,7 +49,8 @@ type reviewed struct {
 }
 
 // ReplayTo declares that this run is a replay: an earlier run of the job has already read the input
-// up to the positions in ends. It must be called before the first Read, and after any StopAt.
+// up to the positions in ends. It must be called before the first Read. It must follow any StopAt,
+// because it uses the cut that StopAt gives each partition.
 func (c *Clock) ReplayTo(ends []record.Position) {
 	byName := map[partitionName]record.Position{}
 	for _, end := range ends {
@@ -64,7 +67,8 @@ func (c *Clock) ReplayTo(ends []record.Position) {
 	}
 }
 
-// review judges a batch of a replay and the records that follow it, unless an earlier call has.
+// review judges a batch of a replay and the records that follow it, unless an earlier call has. The
+// field Timestamp of the records must still be the Kafka timestamp, and not yet the event time.
 //
 // It sorts the records into three kinds. Those of a fast clock stay in suspects, where wasAhead
 // finds them. The undecided ones stay there too, and are reviewed again with the next batch. The
@@ -81,6 +85,7 @@ func (c *Clock) review(p *partition, records []record.Record) {
 		return
 	}
 
+	// Judge the undecided records again. Of the fast ones, keep only those that are yet to be read.
 	unread, _ := h.find(records[0].Offset)
 	list := slices.Clone(h.suspects[h.undecided:])
 	h.suspects = h.suspects[min(unread, h.undecided):h.undecided]
@@ -105,6 +110,7 @@ func (c *Clock) review(p *partition, records []record.Record) {
 		if r.fast {
 			h.suspects = append(h.suspects, r)
 		} else if r.withheld != 0 {
+			// reach tells future.go that the time is believed, and observe raises the watermark.
 			p.future.reach(r.withheld)
 			p.observe(r.withheld)
 		}
@@ -198,7 +204,7 @@ func (h *hindsight) find(offset int64) (index int, found bool) {
 
 // wasAhead reports whether r must not advance the clock, although the wall clock has reached it.
 // That holds for a suspect whose event time lies beyond the timestamp that a right clock would have
-// given it. The event time is then kept as withheld.
+// given it. r.Timestamp is the event time here, and is then kept as withheld.
 //
 // At the end of the replay, no further record can decide about an undecided suspect. It then
 // advances the clock if the watermark that the job had there shows that it also did so in the
@@ -215,7 +221,7 @@ func (p *partition) wasAhead(r *record.Record) bool {
 
 	isLast := h.end <= h.next+1 // +1, because a transaction's marker may take the last offset
 	if h.suspects[i].fast {
-		p.reportFuture(r.Offset, 1)
+		p.reportFuture(r.Offset, 1) // counts one record in the notice future_time
 	} else if isLast && h.cut.allows(r.Timestamp-p.source.disorder) {
 		return false
 	}

@@ -36,10 +36,11 @@ type partition struct {
 	// The consumer reports for how long it has had the partition in sight. counted is the part of
 	// that time which quiet already includes, so that it is not added twice.
 	counted time.Duration
-	// first is the first event time in the last batch, or record.NoTime.
+	// first is the first event time in the last batch, or record.NoTime. Only a batch that has such
+	// a time ends a quiet period.
 	first int64
 	// unsorted describes the records since the last checkpoint that were far behind the greatest
-	// event time.
+	// event time. A later rebuild needs that to estimate the times of deleted records; see unsorted.go.
 	unsorted Unsorted
 	// caughtUp is when a recent fetch was sent that found the partition at its end. It is zero
 	// while the partition has lag or an open transaction.
@@ -162,8 +163,9 @@ func (p *partition) count(bytes, budget int64) {
 // for it.
 func (p *partition) tooFarAhead(loading bool, budget int64) bool {
 	waits, lowest := loading && !p.source.table, record.EndOfTime
-	// A partition with a hold does not pause for slower ones, because its relay must read it to its
-	// end.
+	// Reading ahead costs memory only if a step stores the records until the watermark passes them
+	// (g.buffers). A partition with a hold does not pause for slower ones, because its relay must
+	// read it to its end.
 	if g := p.source.group; g != nil && g.buffers && p.hold == nil {
 		lowest = g.job.Watermark
 	}

@@ -22,8 +22,8 @@ import (
 // because that would change the results of the slower reader.
 //
 // No checkpoint stores the watermark of a reader. After a restore, a change of the table may thus
-// be older than the watermark that the join had before. That is harmless, because such a change
-// causes no result in the join.
+// be older than the watermark that the join had before. That is harmless, because the join only
+// stores a change of the table. Its results come from the records of the stream.
 
 // Reader is the input through which a join reads a shared table by event time.
 type Reader struct {
@@ -32,7 +32,9 @@ type Reader struct {
 
 	group *group
 	// restored is an upper bound for the due times of the changes that the step Rows has restored
-	// from the checkpoint. It is record.EndOfTime until Emptied has found that step empty.
+	// from the checkpoint. No partition delivers those again, so progress.lastDue starts from this
+	// bound. It is record.EndOfTime until Emptied has found that step empty, and until then Raise
+	// raises nothing.
 	restored int64
 	// own is the progress in this subtask, and job is that in all subtasks.
 	own, job progress

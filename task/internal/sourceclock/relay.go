@@ -98,7 +98,7 @@ func (r *relay) add(p *partition) {
 	}
 	p.hold = &hold{proposed: p.clock.Watermark, noted: record.NoTime}
 	if p.clock.Greatest != record.NoTime {
-		p.raise(p.clock.Greatest - p.source.disorder)
+		p.raise(p.clock.Greatest - p.source.disorder) // p.hold is set, so this only raises hold.proposed
 	}
 }
 
@@ -109,6 +109,7 @@ func (c *Clock) HasRelays() bool { return len(c.relays) > 0 }
 // finished a step. others is as for Update.
 func (c *Clock) Relay(others []*record.Watermark, b Barriers) (moved bool) {
 	for i, r := range c.relays {
+		// In the list of leads, those of the relays follow those of the groups and readers (leads.go).
 		slowest, furthest, triggered := r.survey(others, len(c.groups)+len(c.readers)+i)
 		// Another subtask has yet to finish the previous step.
 		if slowest < r.done {

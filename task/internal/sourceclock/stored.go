@@ -19,7 +19,9 @@ type storedClocks struct {
 	clocks map[partitionName]record.Clock
 	// lowest is the watermark of each source with event time, over all its topics.
 	lowest map[string]int64
-	// starting has, by name, the watermarks at which added sources start. It may be nil.
+	// starting has, by name, the watermarks at which added sources start. It may be nil. Two values
+	// mark other edits: record.NoTime a source that has lost its event time, and
+	// topology.AfterKafkaTime one that has gained it.
 	starting map[string]int64
 }
 
@@ -94,7 +96,8 @@ func (s storedClocks) continuesEstimate(source string, clock record.Clock) bool 
 const wasIdle = 1
 
 // storedEstimate returns the times of record.Clock for a partition without event time whose lag
-// need not be stored. watermark is wasIdle or 0, and greatest is 0 if there was no record.
+// (quiet.lag) need not be stored, because it has none or is idle already. watermark is wasIdle or 0,
+// and greatest is 0 if there was no record.
 func (p *partition) storedEstimate() (watermark, greatest int64) {
 	if p.quiet.length >= max(p.quiet.idle, p.quiet.lag) {
 		watermark = wasIdle
@@ -111,6 +114,8 @@ func (p *partition) resumeIdle(now time.Time) {
 	}
 	p.clock.Watermark = p.clock.Greatest
 
+	// Pretend that the partition was in sight for the last idle period. silence.horizon, which
+	// limits how far an idle partition rises, is computed from these views.
 	p.quiet.length = p.quiet.idle
 	p.quiet.remember(view{from: now.Add(-p.quiet.idle), length: p.quiet.idle})
 }

@@ -93,6 +93,8 @@ func (c *Clock) passOpenTransaction(p *partition, now instant) {
 	}
 
 	read := sent.Add(-p.source.quietPeriod())
+	// The partition has delivered all that it can, so it counts as having reached the end offset of
+	// the attempt's start. A stream that waits for this table would otherwise wait for the transaction.
 	p.offset = max(p.offset, p.startEnd)
 	p.reach.raise(instant{read, now.watch.Add(read.Sub(now.wall))})
 }

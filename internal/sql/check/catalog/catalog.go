@@ -36,7 +36,8 @@ type Catalog struct {
 	// SkipsSelects is true if the caller runs only the INSERT statements, as a job does. The checker
 	// then accepts any ORDER BY in a SELECT statement, because that statement never runs.
 	SkipsSelects bool
-	// RenamesTopics is true if the records arrive without the name of their topic.
+	// RenamesTopics is true if the records arrive without the name of their topic. The METADATA
+	// column 'topic' then becomes a constant with the declared name.
 	RenamesTopics bool
 	// Observed names a view whose rows a test wants to read, or is empty. The checker adds an output
 	// for it, as if the script had SELECT * FROM that view.
@@ -54,7 +55,8 @@ type Tables struct {
 	All []*tabledef.Table
 	// topics has the topics that the script reads without declaring them.
 	topics map[string]*relation.Relation
-	// Inserted has the targets of the INSERT statements.
+	// Inserted has the targets of all INSERT statements of the script. They are collected before any
+	// table is declared, because standIn must know whether a later INSERT fills a table.
 	Inserted []syntax.Name
 }
 
@@ -74,6 +76,7 @@ func (d *Tables) standIn(t *tabledef.Table) {
 	case t.Generator != nil:
 		t.File = t.Name
 	case d.InMemory && isInserted && isTopic && slices.ContainsFunc(t.Columns, tabledef.IsPhysical):
+		// Rows that are read like lines have no Kafka key, so the value must have the key's columns too.
 		t.File, t.InMemory, t.ExceptKey = t.Name, true, false
 		// A table without options has no format. With a PRIMARY KEY, treat it as upsert-kafka.
 		if t.Format == "" && t.Definition.PrimaryKey != nil {

@@ -27,6 +27,7 @@ func (d *Tables) Declare(def *syntax.CreateTable) *relation.Relation {
 	if len(d.Errors) == earlier {
 		d.infer(t, def)
 	}
+	// Admit reports a script with too many tables or columns.
 	if !d.Admit(t.Pos, len(t.Columns)) || len(d.Errors) > earlier {
 		return nil
 	}
@@ -56,6 +57,7 @@ func (d *Tables) Declare(def *syntax.CreateTable) *relation.Relation {
 	if r.Updating {
 		d.uniqueKey(r)
 	}
+	// This must follow uniqueKey, because a WATERMARK takes back the Loadable that uniqueKey has set.
 	if def.Watermark != nil {
 		d.watermark(r, def)
 	}
@@ -110,6 +112,7 @@ func (d *Tables) readColumns(r *relation.Relation) {
 		default:
 			column.Read, t.Fields = expr.New(expr.Field, def.Name.Text, def.Type), append(t.Fields, def)
 		}
+		// OnNull is set if the script has asked INSERT to enforce NOT NULL.
 		if def.NotNull && d.Session.OnNull == "" && !slices.Contains(t.KeyIndexes, i) {
 			d.Warnf(def.Name.Pos, "NOT NULL is not enforced; use WHERE %s IS NOT NULL", def.Name.Text)
 		}
@@ -221,7 +224,8 @@ func (d *Tables) uniqueKey(r *relation.Relation) {
 // watermark checks a clause such as WATERMARK FOR ts AS ts - INTERVAL '5' SECOND, which makes ts
 // the event time, with a disorder of 5 seconds. In a stream, Column.Timing then records that ts
 // equals the event time. A table whose rows change becomes Versioned instead, so that a join can
-// read it as of a time.
+// read it as of a time. It is then not Loadable: its rows wait for the watermark, so a job cannot
+// load them all before the first lookup.
 func (d *Tables) watermark(r *relation.Relation, def *syntax.CreateTable) {
 	i := d.Find("column", def.TimeColumn, relation.NamesOf(r.Columns))
 	e := d.Bind(clause.NewScope(r.Name, r.Columns), def.Watermark)

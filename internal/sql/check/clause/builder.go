@@ -13,7 +13,9 @@ import (
 type Builder struct {
 	*bind.Binder
 	Session connector.Session
-	// RunsOnce is true for a query over finite input, whose state nothing restores.
+	// RunsOnce is true for a query over finite input, whose state nothing restores. The checker is
+	// then free to choose join keys and join orders that would not fit the stored state of a job. It
+	// also omits most warnings about costs that grow with a stream.
 	RunsOnce bool
 	Forms    StreamForms
 	// Relations counts the tables and queries so far.
@@ -23,9 +25,10 @@ type Builder struct {
 	// its windows.
 	MissingBounds int
 	// JoinHints has the positions of the entries of STATE_TTL that a join has used for one of its
-	// sides.
+	// sides. Hints skips those entries, so that they do not become the TTL of the query itself too.
 	JoinHints map[syntax.Pos]bool
-	// Ensured has the equalities of WHERE that a lookup in a database has checked already.
+	// Ensured has the equalities of WHERE that a lookup in a database has checked already. Where
+	// does not check them again; the type explains why it must not.
 	Ensured Ensured
 }
 
@@ -58,9 +61,9 @@ func (b *Builder) Admit(at syntax.Pos, columns int) bool {
 // Some steps have two forms. GROUP BY on the window bounds of a view can emit changes at once, or
 // wait for the watermark and emit a stream of final rows. The same goes for some ranks and joins.
 //
-// A statement gets the first form wherever it is valid with it, and running jobs have the state of
-// that form. Otherwise it is checked again, and all its steps take the second form. The choice
-// depends on the statement and its views alone, so no other statement changes it.
+// A statement is checked with the first form, and keeps it if it is valid, because running jobs have
+// the state of that form. Otherwise it is checked again, and all its steps take the second form. The
+// choice depends on the statement and its views alone, so no other statement changes it.
 //
 // Take care when extending what the first form accepts. A statement that needed the second form
 // would then switch to the first, and the jobs that run it would lose their state.
@@ -68,7 +71,7 @@ func (b *Builder) Admit(at syntax.Pos, columns int) bool {
 // StreamForms is the state of that choice.
 type StreamForms struct {
 	// Wanted is true during the second check. Taken counts the steps that have taken their second
-	// form because of that.
+	// form because of that. If none has, package check reports the errors of the first check.
 	Wanted bool
 	Taken  int
 	// Expanded has the hopping windows whose query needs a copy of each row for each window.

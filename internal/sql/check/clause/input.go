@@ -51,16 +51,23 @@ type Context struct {
 	// On is the ON of the join of which the input is a side. It is set only if that join drops the
 	// rows of this side that have no match, so that the side may apply its conditions early.
 	On *syntax.Expr
-	// Grouped is true with GROUP BY or DISTINCT, and Joined for a side of a join.
+	// Grouped is true if the query has GROUP BY or DISTINCT. A window in FROM can then leave it to
+	// that grouping to assign the rows to windows, instead of making a row for each window.
+	//
+	// Joined is true for a side of a join. A join needs single, finished rows, so a window in that
+	// side is not left to the grouping. Its steps also get the alias of the side in their names.
 	Grouped, Joined bool
-	// LookedUp is true for the table after FOR SYSTEM_TIME AS OF.
+	// LookedUp is true for the table after FOR SYSTEM_TIME AS OF. A filesystem or jdbc table then
+	// stays a table with a key. Anywhere else it is read as a stream of its rows.
 	LookedUp bool
 	// Misplaced is true for a join in FROM a, b, c that has no equality as written, but would have
-	// one in another order. Package check has warned of it already.
+	// one in another order. Package check has warned of it already, so the join does not warn that
+	// it compares all pairs of rows.
 	Misplaced bool
 }
 
-// TimedColumns returns the columns from which an expression over in gets its timing.
+// TimedColumns returns the columns from which an expression over in gets its timing. An Input has
+// no Names if the checker has made it for a step of its own, such as the grouping for a DISTINCT.
 func (in *Input) TimedColumns() []relation.Column {
 	if in.Names == nil {
 		return in.Columns
@@ -122,8 +129,9 @@ func (b *Builder) Borrowed(q Context, names *Scope) (conditions []*expr.Expr) {
 		if bound := trial.Bind(&within, e); !bound.Has(expr.HasError|expr.HasAggregate) && !bound.Contains(expr.IsSupplied) {
 			conditions = append(conditions, trial.Conjuncts(bound)...)
 		}
-		// An unknown name costs a search through all names, so each error adds to the weight. A
-		// query with many conditions and many joins then hits the limit instead of taking very long.
+		// An unknown name costs a search through all names, so each error adds to the weight, at a
+		// rough 16 per name. A query with many conditions and many joins then hits the limit instead of
+		// taking very long.
 		b.Weight = trial.Weight + 16*len(trial.Errors)*len(names.Names)
 		if b.Exhausted() {
 			b.Errorf(e.Pos, "WHERE is too large to search it for the conditions of each join; move those to ON")

@@ -27,7 +27,8 @@ type Scope struct {
 	Selected []relation.Column
 	// exact is true if a name without a table must match a column exactly, also in case. That
 	// serves a scope with only the first inputs of a join, where a later input may have a better
-	// match. Updating is true if the rows change.
+	// match. Updating is true if the rows can be updated or deleted. PROCTIME() is then refused,
+	// unless Stamp is set.
 	exact, Updating bool
 	// Stamp is the expression that PROCTIME() stands for in this query, such as the stored time of
 	// a row's last change. It is nil for the usual meaning; see StampRows in package windows.
@@ -108,7 +109,7 @@ func (s *Scope) Of(table syntax.Name) (columns []relation.Column) {
 // column, and then as a member of such a column.
 func (s *Scope) Resolve(b *bind.Binder, e *syntax.Expr) *expr.Expr {
 	switch {
-	case e.Kind == syntax.Call && e.Frame == nil:
+	case e.Kind == syntax.Call && e.Frame == nil: // a call without OVER
 		return s.call(b, e)
 	case e.Kind != syntax.Column:
 		return nil
@@ -187,7 +188,8 @@ func (s *Scope) Column(b *bind.Binder, name syntax.Name) *expr.Expr {
 			return s.Selected[found[0]].Value
 		}
 		upper := strings.ToUpper(name.Text)
-		// A column with such a name hides the function. With s.exact, a later input may have it.
+		// A quoted name never means a clock. With s.exact every name counts as quoted, because a later
+		// input may have a column such as localtime, which would hide the clock.
 		if t := bind.LocalClocks[upper]; t.Kind == types.Time && !name.Quoted {
 			return b.Zone.Cast(b.Apply(name.Pos, "NOW"), t)
 		}

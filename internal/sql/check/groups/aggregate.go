@@ -17,6 +17,8 @@ func (g *grouping) aggregate(field string, e *expr.Expr) *expr.Expr {
 	if e.Name == bind.GroupingCall {
 		return g.groupingBit(e)
 	}
+	// The argument is computed for a single row, which can be in several hopping windows. WithoutHop
+	// refuses it if it reads a bound of such a window, or of a session.
 	arg := g.WithoutHop(e.Args[0])
 	if g.filter != nil {
 		arg = g.Apply(e.Pos, "CASE", g.filter, arg, expr.Null())
@@ -53,7 +55,7 @@ func (g *grouping) aggregate(field string, e *expr.Expr) *expr.Expr {
 }
 
 // store adds an aggregate of type t to the group, under the given field. It returns the expression
-// that reads that field from the group's results.
+// that reads that field from the group's results. OfNothing is the result for an empty input.
 func (g *grouping) store(field, function string, arg *expr.Expr, t types.Type, at syntax.Pos) *expr.Expr {
 	a := relation.Aggregate{
 		Field: field, Function: function, Argument: arg, Pos: at, OfNothing: expr.CastTo(expr.Null(), t),
@@ -65,6 +67,8 @@ func (g *grouping) store(field, function string, arg *expr.Expr, t types.Type, a
 		a.Argument = g.counted(arg, at)
 	}
 	g.aggregates[field] = a
+	// An integer that is computed from a remainder may be inserted into a column of any integer type.
+	// FromRemainder passes that permission on to the aggregate.
 	traits := arg.Traits & (expr.HasError | expr.FromRemainder)
 	return expr.Stored(&expr.Expr{Type: t, Weight: arg.Weight, Traits: traits}, expr.Field, field)
 }

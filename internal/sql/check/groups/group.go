@@ -20,7 +20,8 @@ import (
 func groupBy(b *clause.Builder, r *relation.Relation, in *clause.Input, s *syntax.Select, g relation.Group) {
 	in.Names.Selected = r.Columns
 	// entries has the keys for each entry of GROUP BY. A window such as TUMBLE(ts, ...) gives two,
-	// its start and its end.
+	// its start and its end. windows.InGroupBy has already checked such a window, and has set
+	// in.Window, or in.Closed if an earlier step gives each row its bounds. So w is not nil below.
 	var entries [][]*expr.Expr
 	for _, e := range s.GroupBy {
 		if call, bound := syntax.WindowCall(e); call != nil && bound == "" {
@@ -92,6 +93,8 @@ func ByKeys(b *clause.Builder, r *relation.Relation, in *clause.Input, keys []*e
 		closing = key
 		closing.close(&group)
 	}
+	// WHERE sees a single row, so it must not read a bound of a hopping window or a session.
+	// enterWindow has already moved the conditions that can apply to whole windows.
 	r.Query.Where = b.WithoutHop(r.Query.Where)
 
 	if group.Window != nil { // the window bounds the state
@@ -109,6 +112,8 @@ func ByKeys(b *clause.Builder, r *relation.Relation, in *clause.Input, keys []*e
 	if w := group.Window; w != nil && w.Gap > 0 && in.Names.Bound == nil {
 		requirePartition(b, group.Key, w)
 	}
+	// g.key and renewProcTime fill g.reads, by which the SELECT list and HAVING are then rewritten.
+	// The rewriting in turn collects g.aggregates.
 	g.renewProcTime(in)
 	g.columns(r.Columns)
 	if having := r.Query.Having; having != nil {
@@ -124,7 +129,7 @@ func ByKeys(b *clause.Builder, r *relation.Relation, in *clause.Input, keys []*e
 	if group.Sets != nil {
 		setPlanner{Binder: b.Binder, at: group.Pos, sets: group.Sets}.copyRows(r, &group)
 	}
-	saveInputs(&group)
+	saveInputs(&group) // after copyRows, which replaces the key and the arguments
 	r.Query.Group = &group
 	b.Project(r, append(available, r.Key...))
 }
@@ -163,7 +168,7 @@ func saveInputs(g *relation.Group) {
 func (g *grouping) windowColumns(w *eventtime.Window) []relation.Column {
 	from, to := expr.Stored(w.Start, expr.Field, "window_start"), expr.Stored(w.End, expr.Field, "window_end")
 	g.reads[w.Start.Text], g.reads[w.End.Text], g.reads[w.Time.Text] = w.FromInstants(from, to)
-	columns := relation.WindowColumns(w, true)
+	columns := relation.WindowColumns(w, true) // with the timing of results, not of input records
 	for i, c := range columns {
 		columns[i].Read = g.reads[c.Read.Text]
 	}
@@ -216,7 +221,7 @@ func (g *grouping) columns(columns []relation.Column) {
 	}
 	for i, c := range columns {
 		columns[i].Value = g.Place(c.Value.Pos, cmp.Or(own[i], g.rewrite(c.Value)))
-		columns[i].Value.Truncation = c.Value.Truncation
+		columns[i].Value.Truncation = c.Value.Truncation // for warnings about integer division
 	}
 }
 

@@ -63,6 +63,7 @@ func (k *closingKey) overTable() bool { return k.timing.Window != nil && k.timin
 func (k *closingKey) close(g *relation.Group) {
 	g.Window = &eventtime.Window{Size: 1, Every: 1}
 	if wait := k.timing.LongestWait(); wait > 0 {
+		// End is the time just after the group's last possible row, hence the -1.
 		g.Retime = &eventtime.Retime{From: expr.Later(k.timing.End(k.value), -1), Later: wait}
 		g.Retime.From.Pos = g.Pos
 	}
@@ -70,6 +71,11 @@ func (k *closingKey) close(g *relation.Group) {
 
 // describe sets the Timing of each part of the key in the results, which tells later steps how far
 // that column is from the event time. values computes the parts.
+//
+// Lag is the event time minus the column. The event time of a result is the closing key plus the
+// upper limit of its Lag. Each bound of a window is the end of that window plus its FromEnd, so the
+// lag of another bound differs by the difference of their FromEnd. For a bound in local time, a
+// change of the clocks (ClockChange) can add to that.
 func (k *closingKey) describe(parts []relation.Column, values []*expr.Expr, sets relation.GroupingSets) {
 	for i, value := range values {
 		t := relation.TimingOf(value, k.inputs)
@@ -83,10 +89,13 @@ func (k *closingKey) describe(parts []relation.Column, values []*expr.Expr, sets
 			t = t.HeldFor(k.timing.LongestWait())
 		}
 
+		// The column is null in a grouping set that lacks it. Absent, which says that it is null only
+		// where a side of a full join is missing, then no longer holds.
 		if sets != nil && sets.Lacking(value) != nil {
 			t.Nullable, t.Absent = true, eventtime.Absence{}
 		}
 		parts[i].Timing = t
+		// Repeats marks a local bound that two windows can share when the clocks go back.
 		parts[i].Repeats = k.overTable() && relation.ReadsRepeatedBound(value, k.inputs)
 	}
 }
@@ -177,7 +186,8 @@ func refuseProcTimeInHaving(b *clause.Builder, r *relation.Relation) {
 	}
 }
 
-// requireWindowGroup refuses a query that does not group by a window that needs it.
+// requireWindowGroup refuses a query that does not group by a window that needs it. Counting the
+// error in MissingBounds allows a second check, which copies each record into its windows instead.
 func requireWindowGroup(b *clause.Builder, r *relation.Relation, w *eventtime.Window) {
 	if g := r.Query.Group; w != nil && w.NeedsGroup() && (g == nil || g.Window != w) {
 		b.MissingBounds++

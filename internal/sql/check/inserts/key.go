@@ -41,6 +41,8 @@ func insertChanges(b *clause.Builder, s *syntax.Insert, t *tabledef.Table, r *re
 		return nil
 	}
 
+	// The new step has its own columns, so assign runs again. Its records already have the key of t,
+	// so write needs no expression for the key.
 	r = lastRowByKey(b, t, r, assigned)
 	return write(b, at, t, r, assign(b, s, t, r), nil)
 }
@@ -65,6 +67,12 @@ func keysAgree(t *tabledef.Table, r *relation.Relation, assigned []relation.Colu
 // lastRowByKey returns a query with the latest row of in for each key of t. It groups by the key in
 // the form that the sink writes. So two values that become equal in the type of the key column, as by
 // rounding, share a row.
+//
+// UniqueKey promises that no two rows share a key of t. The compiler then need not keep the order
+// of the rows to tell which is the latest. KeyForm is ForeignKey, which means that the key has none
+// of the layouts that the planner knows, here because it has that of the sink. If the user has
+// renamed the query, Previously is its old name, and the step gets a matching old name to find its
+// state by.
 func lastRowByKey(
 	b *clause.Builder, t *tabledef.Table, in *relation.Relation, assigned []relation.Column,
 ) *relation.Relation {
@@ -132,7 +140,7 @@ func withReleasedKeyStep(
 	b *clause.Builder, s *syntax.Insert, t *tabledef.Table, r *relation.Relation,
 ) *relation.Relation {
 	assigned := assign(b, s, t, r)
-	if r.KeyForm == relation.PairKey {
+	if r.KeyForm == relation.PairKey { // r has the key of a regular join
 		return byPrimaryKey(b, s.Table.Pos, t, r, assigned)
 	}
 	return cmp.Or(withOwnKey(b, s, t, r, assigned), r)

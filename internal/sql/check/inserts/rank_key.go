@@ -24,7 +24,7 @@ func withOwnKey(
 ) *relation.Relation {
 	var key []relation.Column
 	for _, i := range t.KeyIndexes {
-		if assigned[i].Read != nil {
+		if assigned[i].Read != nil { // it is nil for a column that the INSERT leaves out
 			key = append(key, assigned[i])
 		}
 	}
@@ -72,6 +72,9 @@ func rankedColumns(r *relation.Relation, columns []relation.Column) (*relation.R
 
 // byPrimaryKey returns the rows of a regular join under the PRIMARY KEY of t, or nil after an
 // error. It builds a top-1 for each such key, in which the latest row wins.
+//
+// The top-1 is that of a query without a ROW_NUMBER column (Number is -1). Its names and its flag
+// UniqueKey follow the same rules as in lastRowByKey.
 func byPrimaryKey(
 	b *clause.Builder, at syntax.Pos, t *tabledef.Table, r *relation.Relation, assigned []relation.Column,
 ) *relation.Relation {

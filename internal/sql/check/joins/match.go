@@ -142,7 +142,8 @@ func objectOf(b *clause.Builder, at syntax.Pos, parts []relation.Column, values 
 
 // matchingOf returns the keys that the conditions give for the kind of j, or nil if they are not
 // enough for that kind. For an inner join of two tables, it swaps the sides if the conditions cover
-// only the key of the left one.
+// only the key of the left one. For a join that is regular already, the result is always nil, so
+// that match passes it to byEqualities.
 func matchingOf(j *relation.Join, conditions []*expr.Expr) *matching {
 	switch j.Kind {
 	case relation.Regular:
@@ -220,6 +221,9 @@ func mayFilterByTime(j *relation.Join, on []*expr.Expr) bool {
 // For b.ts BETWEEN a.ts AND a.ts + INTERVAL '5' MINUTE, j.Between is 0 to 5 minutes. A compared
 // column need not be the event time itself. Its timing tells how far apart the two event times can
 // be if the columns are equal, and the operator of the comparison picks the ends that apply.
+//
+// j.WindowEnd becomes the option final_at of the join: a record is late once its window has closed.
+// It needs an equality of two window bounds whose equal values mean the same instant (ClosesLike).
 func byTime(j *relation.Join, conditions []*expr.Expr) *matching {
 	m := &matching{}
 	j.Between, j.WindowEnd = eventtime.Unbounded, nil
@@ -249,8 +253,8 @@ func byTime(j *relation.Join, conditions []*expr.Expr) *matching {
 			m.ensured = append(m.ensured, c.Of)
 		}
 	}
-	// A bound beyond twice MaxShift, the longest interval that counts, means that no condition has
-	// limited that end.
+	// MaxShift is the longest interval that counts, and each side of a comparison may be shifted by
+	// that much. A bound beyond twice MaxShift thus means that no condition has limited that end.
 	if j.Between.Lower < -2*expr.MaxShift || j.Between.Upper > 2*expr.MaxShift {
 		return nil
 	}

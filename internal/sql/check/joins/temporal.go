@@ -103,8 +103,9 @@ func temporal(b *clause.Builder, j *relation.Join, at *expr.Expr, left []relatio
 
 // currentRows returns the rows of table for a lookup at PROCTIME(), or nil if the table cannot
 // serve one. The job must be able to load those rows at its start, without waiting for a watermark.
-// For a topic with a WATERMARK, the result is therefore a second source without event time, which
-// table.Untimed caches. sharesSource tells the exception.
+// A Loadable table allows that, because it is computed only from topics without a WATERMARK. For a
+// topic with a WATERMARK, the result is a second source without event time, which table.Untimed
+// caches. sharesSource tells the exception. Any other view has no Untimed, and so gives nil.
 func currentRows(b *clause.Builder, table *relation.Relation) *relation.Relation {
 	switch {
 	case table.Loadable, sharesSource(b, table):

@@ -31,6 +31,7 @@ type recognition struct {
 // nil after an error, or if rows is nil.
 func Check(b *clause.Builder, q clause.Context, f *syntax.From, rows *relation.Relation) *clause.Input {
 	def := f.Recognize
+	// Admit counts the query against the script's limits on queries and columns.
 	if rows == nil || !b.Admit(def.Pos, len(def.Partition)+len(def.By)+len(def.Measures)) {
 		return nil
 	}
@@ -42,6 +43,7 @@ func Check(b *clause.Builder, q clause.Context, f *syntax.From, rows *relation.R
 	r := &relation.Relation{
 		Name: q.Name, Previously: q.Previously, Pos: def.Pos, Facts: relation.Facts{Timed: true, Branches: rows.Branches},
 	}
+	// For a side of a join, q.Name is that of the whole query. The alias tells the sides apart.
 	if q.Joined {
 		r.AddToNames("-" + alias)
 	}
@@ -49,6 +51,8 @@ func Check(b *clause.Builder, q clause.Context, f *syntax.From, rows *relation.R
 	if !m.check(r, rows, f.Table.Text) {
 		return nil
 	}
+	// The columns of r are still expressions over the key and the values of the match. A further
+	// query computes them, and stores each in a field for the rest of the statement to read.
 	measures := b.SelectAll(r, "-measures")
 	b.Project(measures, r.Columns)
 	return &clause.Input{Relation: measures, Names: b.Aliased(f, measures.Columns), Alias: alias, Where: q.Where}
@@ -71,6 +75,10 @@ func verbVariable(name string) string {
 
 // check completes the relation r with the matches in rows, and reports whether its columns are
 // known. table is the name by which expressions may qualify the columns of rows.
+//
+// The order of the calls matters. pattern collects the variables that conditions and measures refer
+// to. The timing of a measure needs the results of orderRows and within. The unread columns can be
+// dropped only when all expressions are bound.
 func (m *recognition) check(r, rows *relation.Relation, table string) bool {
 	// The operator replaces the key of its records, so a query first copies the columns into fields.
 	events := &relation.Relation{
@@ -150,6 +158,7 @@ func (m *recognition) orderByArrival() bool {
 	}
 
 	events.Query.Input, events.Timed = rows, true
+	// A timing is relative to the event time of the rows, which may just have been replaced.
 	m.names.Columns = relation.WithoutTiming(m.names.Columns)
 	m.result.OnArrival = true
 	return true
@@ -157,6 +166,8 @@ func (m *recognition) orderByArrival() bool {
 
 // partition makes PARTITION BY the key, and returns the result's columns for it. Such a column is
 // read back from the key as KEY(n), unless it is a constant, which KeyParts omits from the key.
+// KEY(n) is a short text that stands for the whole key, so Weighing adds the size of the key to it,
+// for the limit on the size of expressions (expr.MaxWeight).
 func (m *recognition) partition() (columns []relation.Column) {
 	var values []*expr.Expr
 	for _, e := range m.def.Partition {

@@ -16,7 +16,8 @@ import (
 
 // NeedsOverVerb reports whether s has window functions and cannot become a top-N. It can become one
 // only if it has no DISTINCT, and its only window function is a rank: ROW_NUMBER, RANK or
-// DENSE_RANK. That rank must be a whole item of the SELECT list, or be in QUALIFY.
+// DENSE_RANK. That rank must be a whole item of the SELECT list, or be in QUALIFY. The field Over of
+// a call is set only for such a rank.
 func NeedsOverVerb(s *syntax.Select) bool {
 	calls := s.WindowCalls
 	if len(calls) != 1 {
@@ -33,6 +34,9 @@ func hasFrame(e *syntax.Expr) bool { return e.Frame != nil || slices.ContainsFun
 // other window functions of s. That needs an ascending order by one time: a window bound,
 // PROCTIME(), or a column with a known timing. An inferred timing counts only in the statement's
 // second form.
+//
+// The result is false once the check has given up (Exhausted), after too many errors or because the
+// script's expressions are too large. The trial binding counts towards that size (Weight).
 func CountsByTime(b *clause.Builder, names *clause.Scope, s *syntax.Select, e *syntax.Expr) bool {
 	if by := e.Over.By; len(by) != 1 || by[0].Descending || b.Exhausted() || !NeedsOverVerb(s) {
 		return false
@@ -63,7 +67,7 @@ func withoutLimit(b *clause.Builder, numbered *relation.Relation) *relation.Rela
 		partition = append(partition, whole.Columns[i].Value)
 	}
 	whole.Columns[n.Number].Value = b.RankOver(n.Call, partition, whole.Columns[n.SortColumns[0]].Value)
-	whole.Columns[n.Number].Over = nil
+	whole.Columns[n.Number].Over = nil // it is now an ordinary window function, not a possible top-N
 	r := planOver(b, &whole, n.TTL)
 	r.Columns, n.Unlimited = r.Columns[:len(numbered.Columns)], r
 	for i, column := range numbered.Columns { // a view may have renamed them

@@ -16,6 +16,9 @@ import (
 
 // rank returns the rows of a numbered relation up to a limit, or nil after an error. Readers with
 // the same limit share one ranking.
+//
+// A job can read a Loadable table to its end before the first lookup in it. A ranking inherits that
+// flag only if it has at most one row for each partition.
 func rank(b *clause.Builder, numbered *relation.Relation, limit int) *relation.Relation {
 	n, in := numbered.Numbering, numbered.Numbering.Candidates
 	switch {
@@ -143,6 +146,9 @@ func rankByTime(b *clause.Builder, r *relation.Relation, n *relation.Numbering) 
 // once the watermark has passed that hour. So r gets tumbling windows that end after the last
 // record of each value of the bound, and its results become a stream.
 func closeWith(r *relation.Relation, bound eventtime.Timing) {
+	// The column is the end of its window plus FromEnd, and the event time is at most Lag.Upper after
+	// the column. So last is the latest event time of a record, counted from the end of its window.
+	// The windows of w end at Offset+Size, modulo Every, and the new ones end last+1 after that.
 	w, last := bound.Window, bound.FromEnd+bound.Lag.Upper
 	r.Rank.Window = &eventtime.Window{
 		Size: w.Every, Every: w.Every, Offset: (w.Offset + w.Size + last + 1) % w.Every, Zone: w.Zone,
@@ -192,7 +198,8 @@ func deduplicate(b *clause.Builder, r *relation.Relation, by relation.Column, la
 }
 
 // storeVersion gives k an aggregate that keeps one row for each key: it encodes each row as a text,
-// and takes the greatest.
+// and takes the greatest. The text of ROW_VERSION sorts first by a time and an offset. Both are
+// constant here (null and 0), so the contents of the rows decide.
 func storeVersion(b *bind.Binder, k *relation.Rank, at syntax.Pos) {
 	args := []*expr.Expr{expr.CastTo(expr.Null(), types.Of(types.Timestamp)), expr.IntLiteral(0)}
 	for _, field := range k.Fields {

@@ -20,7 +20,9 @@ import (
 // followRecordTime makes PROCTIME() in the input in read the record's own time, if call is a window
 // on PROCTIME() downstream of a step with state. It warns that it does so.
 func followRecordTime(b *clause.Builder, q clause.Context, call *syntax.Window, in *clause.Input) {
+	// With Names.Updating, the scope refuses PROCTIME() unless the rows have a stored time for it.
 	in.Names.Updating = in.Updating
+	// The errors of this trial are discarded. windowOf binds the time again, and reports them.
 	trial := bind.Binder{Report: &syntax.Report{}, Weight: b.Weight, Zone: b.Zone}
 	by := trial.Bind(in.Names, call.Time)
 	// Over changing rows, PROCTIME() means the stored time of a row's last change, which StampRows

@@ -25,6 +25,7 @@ func windowRows(
 	}
 
 	at := w.Call.Pos
+	// The step counts towards the script's limits on the number of queries and their columns.
 	if !b.Admit(at, len(in.Names.Columns)) {
 		return nil
 	}
@@ -33,6 +34,7 @@ func windowRows(
 	if where != nil {
 		s.Where = b.PerRow(b.Condition(in.Names, where, "WHERE"), "WHERE")
 	}
+	// A row whose time (w.By) is null belongs to no window.
 	if w.Timing.Nullable {
 		s.Where = b.And(s.Where, b.IsNotNull(w.By))
 	}
@@ -55,13 +57,15 @@ func windowRows(
 		columns[i].IsProcTime, columns[i].FromKey = false, nil
 	}
 
-	// The bounds are window_start, window_end and window_time.
+	// The bounds are window_start, window_end and window_time. With true, their timings describe rows
+	// that are emitted when the window closes.
 	bounds := relation.WindowColumns(w, true)
 	from, to := expr.Stored(w.Start, expr.Field, "window_start"), expr.Stored(w.End, expr.Field, "window_end")
 	bounds[0].Read, bounds[1].Read, bounds[2].Read = w.FromInstants(from, to)
 
 	r := &relation.Relation{Name: q.Name, Previously: q.Previously, Pos: at, WindowRows: s}
 	r.Facts = relation.Facts{Timed: true, Branches: in.Branches}
+	// Both sides of a join may have such a step, so the alias keeps their names apart.
 	if q.Joined {
 		r.AddToNames("-" + in.Alias)
 	}
@@ -79,6 +83,8 @@ func windowRows(
 		time = carryStamp(s.Rows, b.Place(at, in.Names.Stamp))
 	}
 	s.Table = &relation.TableWindows{Time: time, Wait: tableWait(b, w, in.Relation)}
+	// The rows are assigned to their windows now, so Closed has only the expressions for the bounds.
+	// OverTable makes a later GROUP BY on those bounds give a stream, and not a table.
 	rows.Closed = &eventtime.Window{Start: bounds[0].Read, End: bounds[1].Read, Time: bounds[2].Read}
 	bounds[1].Timing.Window.OverTable = true
 	return rows

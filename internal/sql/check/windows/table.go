@@ -147,7 +147,7 @@ func groupTable(b *clause.Builder, q clause.Context, in *clause.Input, s *syntax
 		return false
 	}
 
-	in.Names.Updating = true
+	in.Names.Updating = true // the scope then refuses PROCTIME(), unless the rows have a stamp
 	if w.Gap > 0 {
 		w.Call.Partition = otherKeys(s, in.Names)
 	}
@@ -158,7 +158,8 @@ func groupTable(b *clause.Builder, q clause.Context, in *clause.Input, s *syntax
 	}
 
 	// The bounds follow the input's columns. The query cannot name them as columns, and reads them
-	// with calls such as TUMBLE_START.
+	// with calls such as TUMBLE_START. boundOf only checks such a call. Its value comes from
+	// in.Closed, which has the expressions that read the bounds from the rows of windowRows.
 	named := len(table.Names.Columns)
 	*in = *rows
 	in.Names, in.Times = clause.ScopeOf(rows.Names.Columns[:named]), rows.Names.Columns[named:]

@@ -24,11 +24,13 @@ import (
 
 // windowOf checks the time and the intervals of a window. It returns nil after an error. For a
 // window on PROCTIME() over a stream, it may replace in.Relation by a copy that goes by Kafka
-// timestamps.
+// timestamps. Where that is not possible, followRecordTime must have run first, to turn PROCTIME()
+// into an ordinary time.
 func windowOf(b *clause.Builder, call *syntax.Window, in *clause.Input) *eventtime.Window {
 	by := b.Bind(in.Names, call.Time)
 	w := &eventtime.Window{Kind: call.Kind, Call: call, Of: by, By: by, Timing: eventtime.Exactly(0)}
 	switch {
+	// In batch mode, a window on a time without a known timing can wait for the end of the input.
 	case needsNoWatermark(b, w, in):
 		w.Timing = eventtime.Timing{}
 		return measure(b, w, in)
@@ -73,6 +75,8 @@ func measure(b *clause.Builder, w *eventtime.Window, in *clause.Input) *eventtim
 		w.Partition = append(w.Partition, b.Bind(in.Names, e))
 	}
 	start := b.Apply(call.Pos, "WINDOW_START", w.Of, expr.IntLiteral(w.Every), expr.IntLiteral(w.Offset))
+	// A row alone does not determine these bounds, so they have no value before GROUP BY. ReadsHop
+	// marks each expression that reads them, so that the checker can detect such an early use.
 	if w.NeedsGroup() {
 		start.Traits |= expr.ReadsHop
 	}
@@ -148,6 +152,7 @@ func InGroupBy(b *clause.Builder, q clause.Context, in *clause.Input, s *syntax.
 		if call == nil || bound != "" {
 			continue
 		}
+		// Closed is set in place of Window if a step has already assigned the rows to their windows.
 		if in.Window != nil || in.Closed != nil {
 			b.Errorf(e.Pos, "the query has a window already; put one of them into a subquery")
 			return false
@@ -190,6 +195,7 @@ func align(b *bind.Binder, w *eventtime.Window, at syntax.Pos) bool {
 	w.Clocks = eventtime.ClocksOf(b.Zone)
 	switch c := w.Clocks; {
 	case w.Gap > 0:
+	// The zone's offsets from UTC differ only by whole periods, so any of them gives the same windows.
 	case c.KeepGrid(w.Period()):
 		w.Offset = (w.Offset - c.Offsets.Lower) % w.Period()
 	case w.Size%types.Day != 0, w.Period()%types.Day != 0, w.Every%types.Day != 0 && !c.KeepGrid(w.Every):

@@ -114,6 +114,8 @@ func (r *Replay) Compare(ctx context.Context, last *checkpoint.Manifest) (list [
 	if err != nil {
 		return nil, err
 	}
+	// replayed is the last checkpoint of CatchUp, and so not nil. This round only compares that state,
+	// so its input must end where the replay has ended, and not at a cut that resolve has found anew.
 	at.Repair.Phase, at.Repair.Cut = checkpoint.Correcting, replayed.Repair.Cut
 	at.Ends = repair.Ends(at.Repair.Cut)
 	outcome, err := r.run(ctx, at)

@@ -51,7 +51,9 @@ type Replay struct {
 	outputs *outputs
 	// rounds counts the rounds so far, and serves as the attempt number of the latest one.
 	rounds record.Attempt
-	// latest is the location of the last local checkpoint, or empty.
+	// latest is the location of the last local checkpoint, or empty. The coordinator of a round sets
+	// it, and it is read only between rounds, so it needs no lock. Its digest is not kept, so
+	// Catalog.Read is given "" in its place.
 	latest string
 	// A worker may merge several changes of a key into one row. unmerged is true once a round has
 	// failed on such a row. Later rounds then do not merge changes.
@@ -103,7 +105,7 @@ func (r *Replay) open(ctx context.Context, last *checkpoint.Manifest) (err error
 }
 
 // fewSubtasks is the number of subtasks that a replay may always run, even if the settings give one
-// instance fewer.
+// instance fewer. Any small number would do: it only has to be few enough for one process.
 const fewSubtasks = 6
 
 // localSettings turns the job's settings into those of a single instance that works in scratch. It
@@ -165,7 +167,8 @@ func (r *Replay) CatchUp(ctx context.Context, last *checkpoint.Manifest) error {
 		if err == nil {
 			return r.check(ctx)
 		}
-		// Only a round that does not merge changes can tell which input record is to blame.
+		// Only a round that does not merge changes can tell which input record is to blame. Such a
+		// round has no merged rows, so this retry happens at most once.
 		if failure.OfMergedRow(err) && ctx.Err() == nil {
 			r.unmerged = true
 			continue
@@ -204,6 +207,8 @@ func (r *Replay) resolve(
 	}
 
 	r.rounds++
+	// A dry run compares its results with what the job has written up to last. Final therefore makes
+	// its round end exactly at the offsets of last, and emit all results that are due there.
 	at, err = restore.ResolveRound(ctx, *r.env.Settings, r.env.Kafka, r.opts.Catalog, restore.Round{
 		Request: r.opts.Request, Number: r.rounds, Run: checkpoint.NewRun(r.rounds, r.env.Lease.ID()),
 		Last: last, Local: r.env.Catalog, Previous: previous, Final: r.opts.DryRun,

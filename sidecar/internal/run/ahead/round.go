@@ -136,7 +136,8 @@ func (n *round) watch(ctx context.Context) error {
 		// Only a checkpoint can show that the phase is done. So once all input is read, ask for the
 		// next one without waiting for the interval. The phase Correcting has no input to read, so
 		// each commit would at once cause another checkpoint. In that phase, ask only if no
-		// checkpoint was committed since the previous check.
+		// checkpoint was committed since the previous check. Remaining, the number of unread input
+		// offsets, is measured at checkpoints, so it counts only after the round's first one (seen > 0).
 		if seen > 0 && r.Remaining == 0 && (r.In(checkpoint.Replaying) || !advanced) {
 			if err := n.coordinator.Report(ctx, worker.CheckpointRequest(n.at.Number)); err != nil {
 				return err
@@ -154,7 +155,8 @@ func (n *round) collect(ctx context.Context, committed record.CheckpointID) erro
 	return err
 }
 
-// Prepare implements coordinator.Checkpoints.
+// Prepare implements coordinator.Checkpoints. The manifest also keeps the positions of sources that
+// the pipeline no longer has (UnreadPositions), so that they can continue if they are added again.
 func (n *round) Prepare(ctx context.Context, done coordinator.Complete) (record.Blob, error) {
 	plan, states := n.texts.Next(n.at.Plan, n.at.Cutoffs, done.States)
 	m := &checkpoint.Manifest{

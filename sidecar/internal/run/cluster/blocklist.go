@@ -118,6 +118,8 @@ var errStepDown = errors.New("two consecutive attempts failed on this coordinato
 // the attempt committed a checkpoint. AttemptEnded returns an error if this instance should step
 // down. That happens after stepDownAfter failures in a row for which no other instance is to blame.
 func (c *Node) AttemptEnded(members []control.Member, committed bool, err error) error {
+	// An instance that wants to leave may have been held back because the attempt needed its vote;
+	// see departure.go. announce wakes the goroutine that can now let it go.
 	c.needsMajority.Store(false)
 	c.registry.announce()
 	id, namedBy := suspect(c.port.Instance(), err)

@@ -47,7 +47,9 @@ type revisionCheck struct {
 	// check that passes then leaves the failure in force, because it may miss the same problem
 	// again. A check that finds a lasting error replaces that failure, and clears final.
 	final bool
-	// wasCurrent is true if the job has had this instance's revision while the process ran.
+	// wasCurrent is true if the job has had this instance's revision while the process ran. A
+	// failed check is then reported as superseded. attemptFailed clears the flag, so that a revision
+	// that could not start the job is reported as failed.
 	wasCurrent bool
 }
 
@@ -160,9 +162,10 @@ func (m *remote) verdict() verdict {
 	return verdict{}
 }
 
-// checking reports whether the instance has another pipeline, and its first check is under way.
-// That excludes an instance whose release makes no such check, and one whose check has met an
-// error.
+// checking reports whether the instance has another pipeline than this one (m.other), and its first
+// check is under way. A leader that chooses a revision counts such an instance as still connecting,
+// and may wait for it; see surveyAssuming. The result is false if the instance's release makes no
+// such check, or if its check has met an error, because a result may then never come.
 func (m *remote) checking() bool {
 	v := m.verdict()
 	return m.other && m.level >= peer.LevelRevisions && v.fitness() == revision.Unchecked && v.Error == ""

@@ -82,7 +82,9 @@ func (c *Node) SelectWorkers(ctx context.Context) (worker.Team, error) {
 	return team, nil
 }
 
-// Register replicates the start of an attempt that this instance coordinates.
+// Register replicates the start of an attempt that this instance coordinates, and then from, which
+// names the checkpoint that the attempt resumes from. It notes the attempt in c.coordinated, by which
+// expectedMembers decides whom to wait for before the next one.
 func (c *Node) Register(ctx context.Context, a raftcoord.NewAttempt, from raftcoord.Restored) error {
 	if err := c.registerRevision(ctx, c.revision, a); err != nil {
 		return err
@@ -156,6 +158,8 @@ func (c *Node) rebalanceReason(team worker.Team, all []*remote, here []memberSta
 	switch {
 	case outvoted && preloaded:
 		return "the cluster has chosen another revision"
+	// The second argument of needsRebalance tells whether a spare that could take subtasks counts.
+	// With false, only a worker that wants to leave does.
 	case needsRebalance(here, false) || c.losesMajority(all):
 		return "an instance is leaving"
 	case needsRebalance(here, joinNow && preloaded):

@@ -19,7 +19,8 @@ import (
 //
 // Both happen only once the job has made no progress for half of cluster.service_timeout
 // (Node.stalled). Node.compare then collects the results of the connection tests of all instances,
-// and probe.Cluster.CutOff decides whether one of them is cut off.
+// and probe.Cluster.CutOff decides whether one of them is cut off. Its second argument tells it
+// that the job is stalled, and so is always true here.
 
 // ErrCutOff ends an attempt in which an instance lacks a broker that another instance reaches.
 var ErrCutOff = errors.New("an instance is cut off from Kafka")
@@ -69,7 +70,8 @@ func (c *Node) whileConnected(ctx context.Context, coordinate func(context.Conte
 var errLeaderCutOff = errors.New("the coordinator is cut off from Kafka")
 
 // handOverIfCutOff returns a *raftcoord.HandOverError if this leader is cut off from some brokers,
-// and a voter reaches more of them. The error names that voter as the next leader.
+// and a voter reaches more of them. The error names that voter as the next leader. It returns nil
+// during a shutdown, in which the coordinator ends its term through Node.resign instead.
 func (c *Node) handOverIfCutOff() error {
 	if !c.stalled() || c.opts.Shutdown.Requested() {
 		return nil

@@ -39,7 +39,10 @@ func (c *Node) gather(ctx context.Context, wait time.Duration, enough func([]*re
 // instance has sent its first report on the services that it can reach. If the voters of such a
 // majority have stopped, this instance loses its leadership during that wait. The wait has a limit,
 // because a voter may take part in Raft without being connected to the coordinator as an instance.
+// The limit leaves time to notice a silent instance (MemberTimeout), and for a leader without a
+// majority to step down (Lease, Raft's leader lease).
 func (c *Node) gatherWorkers(ctx context.Context, wait time.Duration, enough func([]*remote) bool) ([]*remote, error) {
+	// From now until the attempt ends, releaseSpares lets a spare go only if a majority stays.
 	c.needsMajority.Store(true)
 	canBegin := func(here []*remote) bool {
 		return c.majorityStays(here) && !slices.ContainsFunc(here, (*remote).awaitsReport)
@@ -111,6 +114,7 @@ func (c *Node) resign(ctx context.Context, result error) {
 	for _, m := range all {
 		m.awaitConfirmation(ctx)
 	}
+	// If Raft elects this instance again, Node.lead finds the result here, and ends with it.
 	c.resigned.Store(&result)
 	all, _ = c.registry.present()
 	if !slices.ContainsFunc(all, func(m *remote) bool { return !m.leaves() }) {
@@ -133,6 +137,7 @@ func (c *Node) stopUnconnected(ctx context.Context, leader, lost string) bool {
 	case leader != "" && leader == lost:
 		c.awaitLeaderChange(ctx, lost)
 		return false
+	// led waits for up to two election periods, and reports whether a leader has appeared.
 	case leader == "" && c.led(ctx):
 		return false
 	case leader == "" && settled:

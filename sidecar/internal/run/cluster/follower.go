@@ -23,7 +23,8 @@ import (
 type follower struct {
 	node *Node
 	// missing limits the rate of the warning that the coordinator is unreachable.
-	missing    seldom.Log
+	missing seldom.Log
+	// leaderless warns when the cluster has had no leader for long.
 	leaderless leaderless
 	// toldOfDrains is true if the coordinator has at least peer.LevelHandover. Such a release tells
 	// its workers that an attempt was drained (End.Drained), and accepts reports on services. The
@@ -140,6 +141,7 @@ func (f *follower) follow(ctx context.Context, leader, address string) error {
 		send := func(report control.Preloaded) { f.send(cancel, control.Message{Preloaded: &report}) }
 		watching.Go(f.node.reportPreloads(inner, send))
 	} else {
+		// This coordinator sends no orders. The empty one cancels the order of an earlier coordinator.
 		f.node.followOrder(control.Preload{})
 	}
 	f.toldOfDrains = raw.Peer().Level >= peer.LevelHandover
@@ -277,6 +279,9 @@ func (f *follower) statusSender(cancel context.CancelCauseFunc, level int) func(
 	}
 }
 
+// current returns the latest run of an attempt, or nil before the first. Its method over reports
+// whether the run has released its subtasks. Its method ended is also true while the run is still
+// closing because the coordinator has ended the attempt. Both are true for nil.
 func (f *follower) current() *attemptRun {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -25,15 +25,20 @@ func (c *Node) lead(ctx context.Context, coordinate func(context.Context) error)
 		c.end(*result)
 		return nil
 	}
+	// A shutdown is requested, and all that this instance has processed is committed. There is
+	// nothing to drain, so it need not begin a term.
 	if c.stopsSettled() {
 		c.end(gracefulStop(endingSettled))
 		return nil
 	}
+	// Forget the moves of an earlier term, and let the other instances connect and leave. beginTerm
+	// may wait for them, so the registry must be open by then.
 	c.resetMoves()
 	c.registry.open(ctx)
 	defer c.registry.close()
 	stopReleasing := c.releaseSpares()
 	defer stopReleasing()
+	// errStopping means that such a shutdown has ended that wait. endTerm then resigns, as after a drain.
 	err := c.beginTerm(ctx)
 	if err == nil {
 		err = c.whileConnected(ctx, func(ctx context.Context) error { return c.coordinateOncePaused(ctx, coordinate) })
@@ -110,7 +115,9 @@ func (c *Node) endTerm(ctx context.Context, err error) error {
 }
 
 // expected returns the other instances that this coordinator waits for before its next attempt.
-// Those that were preloading state during the last attempt count as participants of that attempt.
+// Those that were preloading state during the last attempt count as participants of that attempt,
+// if the latest preload order is of that attempt. They are added only if this instance took part
+// itself. Otherwise it expects all servers, and must not become a participant by being a receiver.
 func (c *Node) expected() []string {
 	var servers []string
 	for _, s := range c.raft.Status().Servers {

@@ -32,8 +32,9 @@ func (c *Node) awaitMajority(ctx context.Context) error {
 		all, _ := c.registry.present()
 		view := c.survey(all)
 		if _, outvoted := c.outvoted(view); outvoted {
-			// A pending rebuild needs this pipeline to pause first, so this instance runs the job
-			// once more.
+			// A rebuild with the other revision may need this pipeline to pause first: to stop
+			// reading and write all results that are due, so that its state stands for exactly the
+			// input it has read (package repair). This instance then runs the job once more.
 			if c.opts.OwesPause(ctx) { // the coordinator transfers the leadership afterwards
 				return nil
 			}
@@ -78,6 +79,9 @@ func (c *Node) idle(ctx context.Context, d time.Duration) error {
 // adoptMarker records, in the Raft log of a new cluster, the revision that the marker in the
 // checkpoint store names. It retries while the store cannot be read. It does nothing if the log has
 // an attempt or a revision already, or if the store has no marker.
+//
+// The revision counts as proven, because the marker is only written for a checkpoint. It is
+// recorded for attempt 0, since the log has no attempt yet.
 func (c *Node) adoptMarker(ctx context.Context) error {
 	if state := c.raft.State(); state.Attempt > 0 || revision.Stored(state).Current != "" {
 		return nil

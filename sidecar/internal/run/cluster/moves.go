@@ -92,8 +92,8 @@ func (c *Node) planMoves(team worker.Team, all []*remote) bool {
 }
 
 // describeForMoves returns the input of the planner. An instance may get subtasks if it has the
-// revision that will run next, and either owns subtasks already or is able to work. The caller
-// holds c.moves.
+// revision that will run next, and either owns subtasks already or is able to work: it reaches
+// all that the job needs (lacksTarget, Sound), and is not on the blocklist. The caller holds c.moves.
 func (c *Node) describeForMoves(team worker.Team, all []*remote) moveView {
 	view := moveView{Owners: c.opts.Status.Assignment(), Brokers: team.Brokers}
 
@@ -133,7 +133,8 @@ func (c *Node) sendOrders(all []*remote, orderOf func(instance string) control.P
 // pickHolders sets team.Holdings, the state files that each instance has. It returns the instances
 // that should get subtasks, which may include this one. It returns nil if moves are not planned, or
 // if no earlier assignment with the present number of subtasks is known. here[i] is the status of
-// others[i]. selfEligible is true if this instance may run subtasks.
+// others[i]. Its field other is true if that instance cannot take part, for example because it has
+// another pipeline. selfEligible is true if this instance may run subtasks.
 func (c *Node) pickHolders(team *worker.Team, others []*remote, here []memberStatus, selfEligible bool) []string {
 	view := moveView{Owners: c.opts.Status.Assignment()}
 	for i, m := range others {

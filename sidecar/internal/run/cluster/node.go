@@ -84,12 +84,14 @@ type Node struct {
 	// offers counts the transfers of the leadership to an unproven revision (transfer.go).
 	offers offers
 	// marked is true once this instance has written its revision to the checkpoint store in this
-	// term. A cluster that is formed later reads it from there; see markRevision.
+	// term, so that markRevision does not write it at each checkpoint. A cluster that is formed
+	// later reads the revision from there.
 	marked atomic.Bool
 	// store holds whether this instance has the job's checkpoint store (store.go).
 	store storeCheck
 	// failed counts the consecutive attempts that failed under this coordinator with no other
-	// instance to blame. The coordinating goroutine owns it.
+	// instance to blame. At stepDownAfter, this instance transfers the leadership. The coordinating
+	// goroutine owns the field.
 	failed int
 	// resigned is nil until this instance gives up the leadership because it is shutting down. It
 	// then holds the outcome of the shutdown: a gracefulStop or an error.
@@ -99,7 +101,8 @@ type Node struct {
 	needsMajority atomic.Bool
 	moves         movePlanning
 	// stopping is true once this instance, about to stop, has begun to wait for the others to
-	// preload its state (AwaitPreloads).
+	// preload its state (AwaitPreloads). It is reported to the coordinator, which then plans to move
+	// the subtasks away, and leaves this instance out when it chooses the revision to run.
 	stopping atomic.Bool
 	// idleness tells how long the partitions had been quiet at the last final checkpoint, or is
 	// nil. The next attempt continues from it, so that a rebalance does not restart the wait for an
@@ -113,7 +116,8 @@ type Node struct {
 
 // Run takes part in the cluster until a graceful shutdown completes, ctx ends, or a final error
 // occurs. It calls coordinate whenever this instance becomes the leader. After a graceful shutdown
-// it returns a description of the outcome and no error.
+// it returns a description of the outcome and no error. In all other cases, ending is the default,
+// EndingDrained, and does not mean that the job was drained.
 func (c *Node) Run(ctx context.Context, coordinate func(context.Context) error) (ending string, err error) {
 	stopProbes := c.probes.Start(ctx, c.registry.announce)
 	defer stopProbes()

@@ -56,7 +56,7 @@ func (c *Node) runPreloads(ctx context.Context) {
 		c.moves.Lock()
 		c.moves.own = report
 		c.moves.Unlock()
-		c.registry.announce()
+		c.registry.announce() // if this instance coordinates, the report may change its decisions
 	})
 
 	var watching sync.WaitGroup

@@ -38,13 +38,15 @@ type remote struct {
 	changed func()
 	// order is the last preload order that was sent, or nil. Node.moves guards it.
 	order *control.Preload
-	// cancel ends the connection, done is closed when it has ended, with cause set.
+	// cancel ends the connection. serve sets it while other goroutines may call it, so mu guards it.
+	// done is closed when the connection has ended, and only then may cause be read.
 	cancel context.CancelCauseFunc
 	done   chan struct{}
 	cause  error
 	mu     struct {
 		sync.Mutex
-		// deployment is the instance's part of the current attempt, or nil.
+		// deployment is the instance's part of the current attempt, or nil. Deploy sets it and Close
+		// clears it. Run and Drained are only called between those two, so they need no nil check.
 		deployment *remoteDeployment
 		leaving    bool
 		// confirmed is closed when the instance has received the last End with Drained. It is nil
@@ -109,6 +111,7 @@ func (m *remote) receive(msg control.Message) error {
 	if !msg.Concerns(s.number()) {
 		return nil // the message belongs to another attempt
 	}
+	// Ready, Report and Failed each belong to an attempt, so they get here only if s is not nil.
 	switch {
 	case msg.Ready != nil:
 		s.setReady()

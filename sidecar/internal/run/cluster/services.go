@@ -32,11 +32,12 @@ func (c *Node) ownProbes() probe.Results {
 	return results
 }
 
-// stalled reports whether the job has been stalled for long enough to justify a move.
+// stalled reports whether the job has been stalled for long enough to justify a move. A stall
+// alone moves nothing: probe.Cluster.CutOff also requires that a probe of the instance fails steadily.
 func (c *Node) stalled() bool { return c.progress.Stalled(c.settings.ServiceTimeout / 2) }
 
 // available reports whether m could run subtasks, apart from the results of its probes. m.other
-// is true if m has another revision.
+// is true if m has another revision. m.awaitsReport is true until m has sent its first probe results.
 func (c *Node) available(m *remote) bool {
 	return !m.other && !m.leaves() && !m.awaitsReport() && c.registry.blocklist.reason(m.id) == ""
 }
@@ -83,7 +84,8 @@ func (c *Node) lacksTarget(m *remote, here []*remote) bool {
 	return !m.probes().Sound()
 }
 
-// canRejoin reports whether a coordinator without subtasks should get some.
+// canRejoin reports whether a coordinator without subtasks should get some. That takes a new
+// attempt. Without the setting JoinAtOnce, the job does not restart just to add an instance.
 func (c *Node) canRejoin(team worker.Team) bool {
 	return team.CoordinatorExcluded && c.settings.JoinAtOnce && c.ownProbes().Sound()
 }

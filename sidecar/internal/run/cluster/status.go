@@ -18,6 +18,8 @@ import (
 // the coordinator adds those of all other instances. Peers.Lacks in the result tells why this
 // instance is not ready, or is "".
 func (c *Node) JobStatus(own func() jobstatus.Status) jobstatus.Status {
+	// A worker is ready only if its own attempt is that of the job. Read the number separately,
+	// because s.Attempt becomes the coordinator's number below.
 	attempt := c.opts.Status.Attempt()
 	s := own()
 	if seen := c.follower.seen(); seen != nil {

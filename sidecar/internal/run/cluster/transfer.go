@@ -33,9 +33,13 @@ var errTransfer = errors.New("the job continues with another revision of the pip
 //     that revision; see nominate.
 //   - The Raft log records no revision, and the leader was a worker of the last attempt.
 //
-// Any other leader first waits for the other members, to learn which revisions they have.
+// Any other leader first waits for the other members, to learn which revisions they have. That
+// time (c.waited) is deducted from its wait for workers, so that both share one cluster.wait.
 func (c *Node) beginTerm(ctx context.Context) error {
 	c.waited = 0
+	// The checkpoint store has a marker with the job's revision, which each term writes once (see
+	// proveRevision). A new cluster has an empty Raft log, so the marker is copied into the log
+	// before the decision below reads it.
 	c.marked.Store(false)
 	if err := c.adoptMarker(ctx); err != nil {
 		return err
@@ -78,6 +82,7 @@ func (c *Node) awaitMembers(ctx context.Context, state raftcoord.State) ([]*remo
 	}
 	return c.gather(ctx, c.settings.Wait, func(all []*remote) bool {
 		view := c.survey(all)
+		// Settled means here that no member that connects later can change the choice.
 		if view.Current != "" && view.Settled() {
 			return true
 		}
@@ -125,7 +130,9 @@ func (c *Node) survey(all []*remote) revision.Cluster {
 
 // takesOver reports whether the job switches to the revision of m once the checks of that revision
 // have passed. It assumes that they pass, because m learns its result before the leader does. In
-// between, m would otherwise report itself ready, and the roll would go on; see readiness.
+// between, m would otherwise report itself ready, and the roll would go on; see readiness. It
+// assumes the same for the other instances of that revision, unless one of them cannot reach a
+// service that the present instances do reach (SharesOutages).
 func (c *Node) takesOver(m *remote, all []*remote) bool {
 	view := c.compare(all)
 	passes := func(o *remote) bool { return o == m || o.revision == m.revision && view.SharesOutages(o.probes()) }
@@ -253,6 +260,9 @@ func (c *Node) registerRevision(ctx context.Context, chosen string, a raftcoord.
 }
 
 // proveRevision marks the current revision as proven, before its first checkpoint can commit.
+// Replicate calls it before it appends each prepared checkpoint p to the Raft log. It also drops the
+// result of this instance's earlier checks, and writes the revision to the checkpoint store, where a
+// cluster that is formed later finds it.
 func (c *Node) proveRevision(ctx context.Context, p raftcoord.Prepared) error {
 	state := c.raft.State()
 	stored := revision.Stored(state)

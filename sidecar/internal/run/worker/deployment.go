@@ -134,9 +134,12 @@ func (dep *Deployment) makePlan() (err error) {
 	dep.plan.SetFormerOutputs(d.FormerOutputs)
 	dep.plan.KeepSourceNames(d.Positions)
 	// After the restore of a savepoint, or in a job without transactions, the output topics may hold
-	// rows that are newer than the restored state.
+	// rows that are newer than the restored state. With Inherited, they may have rows that the state
+	// never knew. In both cases the steps must not merge the changes of a row: an insertion and its
+	// deletion would cancel out, and a row that the topic already has would get no tombstone.
 	dep.plan.OutputsAhead = d.Savepoint != "" || !dep.env.Settings.ExactlyOnce()
 	dep.plan.OutputsInherited = d.Inherited
+	// The coordinator also turns merging off, to find the input record behind a failed merged change.
 	dep.plan.Unmerged = !d.Merges
 	// The backfill is the coordinator's list of stored rows to recompute from. If it does not fit
 	// this plan, the two instances have different pipelines.
@@ -165,8 +168,8 @@ func (dep *Deployment) makePlan() (err error) {
 
 func (dep *Deployment) wake(subtask int) { dep.wakers[subtask].Wake() }
 
-// identify obtains a producer ID in a job without transactions. It has a timeout so that an
-// instance that cannot reach Kafka reports that, because other instances may reach it.
+// identify obtains a producer ID for the idempotent writes of a job without transactions. It has a
+// timeout so that an instance that cannot reach Kafka reports that, because others may reach it.
 func (dep *Deployment) identify(ctx context.Context) error {
 	if dep.env.Settings.ExactlyOnce() {
 		return nil
@@ -260,6 +263,10 @@ func (dep *Deployment) owner(source, partition int32) int {
 }
 
 // addSubtasks builds and restores the subtasks, as many at once as there are processors.
+//
+// It first locks the state directory again, in case that was removed while the process ran. It then
+// looks for files of the checkpoint on the local disk. That must come before prefetch, which does
+// nothing without the pool of files that findLocalFiles sets up.
 func (dep *Deployment) addSubtasks(ctx context.Context) error {
 	if err := dep.env.Lease.Renew(dep.env.Settings); err != nil {
 		return err
@@ -285,6 +292,9 @@ func (dep *Deployment) addSubtasks(ctx context.Context) error {
 
 // addSubtask builds subtask i, and restores its state. A subtask starts paused if the checkpoint
 // has in-flight records for any subtask; see Resume.
+//
+// SettleTimeout is how long a barrier waits for unfinished work. The checkpoint's transaction is
+// open meanwhile, so the wait may use only a small share, a tenth, of the transaction's timeout.
 func (dep *Deployment) addSubtask(ctx context.Context, i int) error {
 	corrector, err := dep.addCorrector(ctx, i)
 	if err != nil {
@@ -380,7 +390,9 @@ func (dep *Deployment) Trigger(b record.Barrier) {
 	}
 }
 
-// Committed releases what is kept for checkpoints before n.
+// Committed handles the commit of checkpoint n. It forgets the transactions up to and including
+// that of n, and lets the stores drop what they keep for the checkpoints before n. It also records
+// the commit in the state directory and in the status.
 func (dep *Deployment) Committed(n record.CheckpointID) {
 	dep.env.Lease.NoteCommit()
 	dep.identities.forget(n)
@@ -498,7 +510,7 @@ func (i *identities) forget(n record.CheckpointID) {
 }
 
 // sameSavepoint checks that this instance was started with the same savepoint as the coordinator.
-// Once a later checkpoint is committed, the instance may also name none.
+// Once a later checkpoint is committed (deploy.Restoring is false), the instance may also name none.
 func (dep *Deployment) sameSavepoint() error {
 	told := dep.env.Settings.Restore.Savepoint
 	if told == dep.deploy.Savepoint || told == "" && !dep.deploy.Restoring {

@@ -98,7 +98,7 @@ func (h *Host) Local(links Links) Worker { return &local{host: h, links: links} 
 func (h *Host) Join(ctx context.Context, d control.Deploy, links Links, report Reporter) (*Deployment, error) {
 	h.env.Status.SetState(admin.Recovering, "")
 	h.env.Status.SetAttempt(d.Attempt, time.Now())
-	h.env.Writes.Reset()
+	h.env.Writes.Reset() // forget the failing writes of the previous attempt
 	h.env.Status.SetAssignment(d.Members, d.Subtasks)
 	if err := h.sameStore(ctx, d.Run); err != nil {
 		return nil, err
@@ -119,6 +119,10 @@ func (h *Host) sameStore(ctx context.Context, run string) error {
 
 // restore waits until the previous deployment is closed and restores the subtasks of this instance.
 // The caller closes the result, also after an error.
+//
+// The plan comes first, because the other parts are built from it. The writer must exist before
+// identify obtains its producer ID. The subtasks come last, because each is given the consumer, the
+// writer, the mesh, its stores and its restored in-flight records.
 func (h *Host) restore(ctx context.Context, d control.Deploy, links Links, report Reporter) (*Deployment, error) {
 	select {
 	case h.slot <- struct{}{}:
@@ -152,6 +156,8 @@ func (h *Host) restore(ctx context.Context, d control.Deploy, links Links, repor
 	if err := dep.registerSchemas(ctx); err != nil {
 		return dep, err
 	}
+	// Learn the limits of the output topics before anything is written, because a batch that Kafka
+	// refuses costs a restart. A failure to read them is no error.
 	dep.outputConfigs().load(ctx)
 	dep.buildWriter()
 	if err := dep.identify(ctx); err != nil {

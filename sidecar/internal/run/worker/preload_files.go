@@ -42,7 +42,7 @@ func (l *Preloader) load(ctx context.Context, order control.Preload) error {
 		return nil
 	}
 
-	manifest, err := l.store.Read(ctx, order.Manifest, "")
+	manifest, err := l.store.Read(ctx, order.Manifest, "") // no expected digest; the embedded one is checked
 	if err != nil {
 		return err
 	}
@@ -53,6 +53,8 @@ func (l *Preloader) load(ctx context.Context, order control.Preload) error {
 		return fmt.Errorf("state.dir: %w", err)
 	}
 
+	// Each download checks the room first. Check it afterwards too, because the running subtasks may
+	// have filled the disk meanwhile, and there may have been nothing to download.
 	err = cmp.Or(l.download(ctx, order, missing), l.checkRoom())
 	if errors.Is(err, errNoRoom) {
 		l.drop() // the running subtasks need the space more
@@ -60,7 +62,9 @@ func (l *Preloader) load(ctx context.Context, order control.Preload) error {
 	return err
 }
 
-// keep reduces the cache to the files of subtasks, and returns those to download.
+// keep reduces the cache to the files of subtasks, and returns those to download. It tells the
+// cache the directories of the local stores of those subtasks, so that a file which is already there
+// is linked and not downloaded.
 func (l *Preloader) keep(ctx context.Context, manifest *checkpoint.Manifest, subtasks []int) ([]record.Blob, error) {
 	if l.scratch == nil {
 		scratch, err := statedir.NewScratch(l.settings)

@@ -127,5 +127,6 @@ func (f *redriveFilter) reads(source int32, o redrive.Original) bool {
 }
 
 // Crossed reports whether a copy was left out whose original is in another topic. The original
-// takes another path through the pipeline, on which it may still fail. f may be nil.
+// takes another path through the pipeline, on which it may still fail, so that neither record
+// counts. The repair therefore reports a risk that the user must accept. f may be nil.
 func (f *redriveFilter) Crossed() bool { return f != nil && f.crossed.Load() }

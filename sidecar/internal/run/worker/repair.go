@@ -33,7 +33,7 @@ func (dep *Deployment) cut() []record.Position {
 // they are, and whether the output is silent, so that the replay writes nothing to it.
 func (dep *Deployment) addCorrector(ctx context.Context, subtask int) (_ task.Corrector, err error) {
 	r := dep.deploy.Repair
-	if !r.In(checkpoint.Replaying, checkpoint.Correcting) {
+	if !r.In(checkpoint.Replaying, checkpoint.Correcting) { // In is false for a nil r
 		return nil, nil
 	}
 
@@ -104,8 +104,9 @@ func (dep *Deployment) readOutputs(ctx context.Context) error {
 	}
 	defer client.Close()
 
-	// Lags keeps its notes in the job's checkpoint store. That is JobCatalog in a replay beside the
-	// job, whose Catalog has only scratch files.
+	// Lags notes since when each upsert topic has had its compaction lag, and keeps those notes in
+	// the job's checkpoint store. That is JobCatalog in a replay beside the job, whose Catalog has
+	// only scratch files.
 	lags := correct.Lags{Kafka: client.Cluster, Catalog: cmp.Or(dep.env.JobCatalog, dep.env.Catalog)}
 	fetch := correct.FetchWith(client, lags, dep.env.Settings.Logger)
 	g, ctx := errgroup.WithContext(ctx)

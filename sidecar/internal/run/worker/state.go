@@ -168,8 +168,10 @@ func (s *states) store(ctx context.Context, subtask, step int) (task.State, erro
 // openStore opens the store of the given name in a subtask. It restores the key groups for which
 // owns is true.
 //
-// Two options decide how many changes go to the journal. Only S3 charges for each request
-// (FreeRequests). In a directory, each file costs fsyncs instead, which Volume helps to save.
+// The journal saves requests to the checkpoint store, at the price of writing changes several times.
+// Only S3 charges for each request, so with any other store (FreeRequests) the journal gets only the
+// smallest changes. In a directory, however, each file costs fsyncs. With Volume, the journal there
+// takes as much as with S3 while all stores together have few changes.
 func (s *states) openStore(
 	ctx context.Context, subtask int, name string, owns func(record.KeyGroup) bool,
 ) (task.State, error) {
@@ -243,7 +245,8 @@ func (s *states) cacheOf(step string) int64 {
 	return s.cacheOfEach()
 }
 
-// spillsOf returns the steps of the sinks that write net changes by default.
+// spillsOf returns the steps of the sinks that write net changes by default, which means without
+// emit: on_checkpoint in the pipeline.
 func spillsOf(p *topology.Plan, g *topology.Graph) (names []string) {
 	netted := topology.NettedByDefault(g)
 	for i := range p.Steps {
@@ -300,7 +303,8 @@ func (s *states) makeShared() {
 
 // committed lets the stores drop what they keep for checkpoints before n, and deletes the uploads
 // that no checkpoint will refer to. The first commit of an attempt also removes the local files
-// that the restore has left.
+// that the restore has left. Until then, a failure would restore the same checkpoint again, and
+// could use the files in the directories of former stores.
 func (s *states) committed(n record.CheckpointID) {
 	s.mu.Lock()
 	open, work := slices.Clone(s.open), s.scratch

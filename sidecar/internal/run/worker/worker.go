@@ -100,7 +100,7 @@ func (w *local) Deploy(ctx context.Context, d control.Deploy, report Reporter) (
 // stop without another checkpoint.
 func (w *local) Drained() { w.host.Settle() }
 
-// Close implements Worker.
+// Close implements Worker. After a failed Deploy, w.Deployment may be nil, which its Close allows.
 func (w *local) Close() {
 	w.host.env.Status.SetDeployment(nil)
 	w.Deployment.Close()

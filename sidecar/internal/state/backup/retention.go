@@ -74,6 +74,7 @@ func (t *term) applyRetention(ctx context.Context, newest *checkpoint.Saved) err
 			}
 		}
 	}
+	// Later rounds skip the retention until another savepoint is the newest.
 	t.retained = nameOf(newest)
 	return nil
 }

@@ -156,8 +156,8 @@ func (t *term) save(ctx context.Context, ref checkpoint.Ref, newest *checkpoint.
 	case err != nil:
 		return nil, err
 	// The job has committed nothing since the newest savepoint, which is therefore still up to
-	// date. The number of the checkpoint alone does not prove that: a checkpoint with a lower
-	// number that was created later must still be saved.
+	// date. The number of the checkpoint alone does not prove that. The numbers begin again if the
+	// job is started from scratch, while its old savepoints may still be in the store.
 	case newest != nil && m.Checkpoint <= newest.Checkpoint && !m.Created.After(newest.Taken):
 		t.progress.setNewest(nameOf(newest), began)
 		return newest, nil

@@ -56,9 +56,11 @@ func (p *partition) compareSince(r *record.Record, isForeign bool) error {
 			return err
 		}
 		e.offset = r.Offset
+		// The tombstone keeps the headers, because one of them may name the schema of the key.
 		e.want = p.topic.rowOf(&record.Record{Headers: r.Headers})
 	}
 
+	// The flags foreign and early describe only the last record of the key, so they are set again.
 	e.flags = e.flags&^(foreign|early) | writtenSince
 	if p.topic.horizon.isEarly(r) {
 		e.flags |= early

@@ -23,12 +23,13 @@ func StateName(topic string) string { return "sink." + digest.Of([]byte(topic))[
 type Options struct {
 	// Replays is true during the replay.
 	Replays bool
-	// Silent has the indexes of the outputs to which the replay writes nothing.
+	// Silent has the indexes of the outputs to which the replay writes nothing, such as a topic that
+	// already has the job's results for the replayed input.
 	Silent  []int
 	Outputs []Output
 	// Horizons has, by the index of an output, the time from which a rebuild may change its rows.
 	Horizons map[int]checkpoint.Horizon
-	// Producers are the producer IDs of the job.
+	// Producers are the producer IDs of the job. A record from any other producer counts as foreign.
 	Producers []int64
 	// Wake wakes the subtask.
 	Wake   func()
@@ -128,6 +129,7 @@ func (c *Corrector) open(o Output) (err error) {
 		if c.opts.Replays {
 			p.planReading()
 		}
+		// If step 5 is due and has not begun, this replaces p.spans, so it must precede their copy.
 		p.beginRewrite()
 		t.partitions[number] = p
 		c.partitions = append(c.partitions, p)

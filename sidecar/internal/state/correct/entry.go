@@ -15,20 +15,24 @@ var errCorrupt = errors.New("the state of the repair is corrupt")
 
 // The flags of an entry.
 const (
-	// replayed means that the replay has a result for the key.
+	// replayed means that the replay has a result for the key. That result is the wanted row, and no
+	// record of the topic replaces it.
 	replayed = 1 << iota
 	// writtenSince and writtenBefore mean that the topic has a record from after or before the savepoint.
 	writtenSince
 	writtenBefore
-	// foreign means that the last record is from another producer.
+	// foreign means that the last record is from another producer. The key is then left alone, unless
+	// the replay has a result for it.
 	foreign
-	// live means that the job has written the key since the replay.
+	// live means that the job has written the key since the replay. The key then has its right row,
+	// and gets no correction.
 	live
 	// confirmed means that the key's last record before the savepoint was found again when the records
-	// before a gap were read a second time (step 3).
+	// before a gap were read a second time (step 3). Only then is a record before a gap trusted as the
+	// wanted row.
 	confirmed
 	// early means that the last record has a timestamp before the horizon, the time from which a
-	// rebuild may change rows; see checkpoint.Horizon.
+	// rebuild may change rows; see checkpoint.Horizon. That can protect the row; see partition.protects.
 	early
 )
 
@@ -127,6 +131,7 @@ func (t *topic) fingerprintOf(r *record.Record) fingerprint {
 	return fingerprint(sum[:])
 }
 
+// isSchemaID reports whether h has the schema ID of the value, as opposed to that of the key.
 func isSchemaID(h record.Header) bool { return serde.IsSchemaHeader(h.Key, false) }
 
 // appendField appends 0 for nil, and otherwise the length plus one and the bytes.

@@ -35,7 +35,8 @@ type progress struct {
 	spans
 	// Pages is the number of stored pages in the stack.
 	Pages int64 `json:"pages"`
-	// Trimmed is true if retention has deleted records.
+	// Trimmed is true if retention has deleted records. If a key has no record in the partition, that
+	// then no longer proves that it had no row; see decide and wasAbsent.
 	Trimmed bool `json:"trimmed"`
 	// Uncleaned is an offset that the log cleaner had not reached at the last fetch, or 0. No
 	// record from there on was removed by compaction.

@@ -26,10 +26,11 @@ type chunk struct {
 	foreign bool
 	// next is the offset at which the span continues.
 	next int64
-	// gaps tells where Kafka had removed records. Only the first chunk of a fetch has it, for the
-	// whole fetch.
+	// gaps tells where Kafka had removed records. A gap may hide the last record of a key, so it can
+	// cause the second reading of step 3. Only the first chunk of a fetch has it, for the whole fetch.
 	gaps scan.Gaps
-	// denied is true if the partition cannot be read.
+	// denied is true if the partition cannot be read. The repair then goes on without the rest of its
+	// records.
 	denied bool
 	// uncleaned is an offset that the log cleaner had not reached, or 0. Only the last chunk of a
 	// fetch has it.

@@ -10,7 +10,8 @@ import (
 // wanted row of each key whose row in the topic differs. This is step 4 of the package comment. A
 // key is left alone and counted if its right row is unknown, or if another producer may own it.
 // entry.go defines the flags of a key, such as live and replayed, and spans.go defines the offset
-// ranges Before and Again.
+// ranges Before and Again. e.have is the fingerprint of the row in the topic. The zero fingerprint
+// stands for a tombstone or no row.
 
 // sweepBytes is the size of the corrections at which one call of sweep ends.
 const sweepBytes = 256 << 10
@@ -55,6 +56,7 @@ func (p *partition) correct(key []byte, now int64, out *record.Batch) error {
 	if err != nil {
 		return err
 	}
+	// A rebuild must not change a row from before the topic's horizon, for which it lacks input.
 	if p.protects(key, &e, &r) || !p.decide(key, &e, p.topic.fingerprintOf(&r)) {
 		return nil
 	}
@@ -112,7 +114,9 @@ func (p *partition) decide(key []byte, e *entry, want fingerprint) bool {
 	return false
 }
 
-// knowsRow reports whether e.want is right for a key that the replay has not touched.
+// knowsRow reports whether e.want is right for a key that the replay has not touched. That is never
+// known if the topic cannot be read (Denied). Nor is it if the replay lacks input (Partial), because
+// the missing records might have changed the key.
 func (p *partition) knowsRow(e *entry) bool {
 	if p.Denied || p.topic.Partial {
 		return false
@@ -142,7 +146,7 @@ func (p *partition) wasAbsent(e *entry) bool {
 	}
 	// Some record before the savepoint is gone. It cannot be of this key if the cleaner has not
 	// reached the key's first record after the savepoint, and no record after the savepoint is
-	// missing.
+	// missing (Thinned).
 	return !p.Thinned && p.Uncleaned > 0 && e.offset >= p.Uncleaned
 }
 

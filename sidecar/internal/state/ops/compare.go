@@ -246,6 +246,7 @@ func conversionOf(from stored.State) string {
 	}
 	text := fmt.Sprintf("An earlier release of Weir wrote %s. The start converts it to plan version %d, "+
 		"which that release cannot read.", from, topology.PlanVersion)
+	// CheckSavepoint fails for a bounded run with event time, which cannot have savepoints.
 	if c, ok := from.(stored.Checkpoint); ok && bounded.CheckSavepoint(c.Manifest) == nil {
 		text += " The job first pauses for a savepoint as the way back, unless weir upgrade has taken one."
 	}

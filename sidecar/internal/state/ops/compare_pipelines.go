@@ -17,7 +17,9 @@ import (
 // one. Without a real checkpoint, it derives one from the deployed version, and lists what it has
 // assumed in Comparison.Assumptions.
 func ComparePipelines(before, now *topology.Graph, name string) (*Comparison, error) {
-	// Derive the plan and the input positions that the deployed job would have stored.
+	// Derive the plan and the input positions that the deployed job would have stored. A script can
+	// have several forms, such as join orders. Without a stored plan, GraphFor chooses that of a new
+	// job. The plan is made without positions, and for one subtask.
 	plan, err := inputs.StoredPlan(&settings.Settings{Graph: topology.GraphFor(before, nil)}, nil, 1)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
@@ -25,6 +27,7 @@ func ComparePipelines(before, now *topology.Graph, name string) (*Comparison, er
 	// Shortcuts are optimizations that change what an operator stores. Assume that the deployed job
 	// started without state, and so has taken them.
 	plan.ChooseFeatures(nil, func(f topology.StateFeature) bool { return f == topology.FeatureShortcuts })
+	// The edited version runs in the form that fits that plan, as it would after a real restore.
 	now = topology.GraphFor(now, []byte(plan.Blueprint().Text()))
 	// The edit may remove sorting steps that normally pass each record on as it arrives, and buffer
 	// records only in special cases such as a backlog. Assume that they hold none.

@@ -260,12 +260,15 @@ func (t *JobTransactions) Commit(ctx context.Context) (*TransactionList, error) 
 		return nil, fmt.Errorf("the checkpoint store cannot be read, so it is unknown what may be committed: %w", t.storeErr)
 	}
 	_, prepared, err := t.prepared(ctx)
+	// The call above is the one that reads the store, so it may have set storeErr.
 	if err = errors.Join(err, t.storeErr); err != nil {
 		return nil, err
 	}
 	if len(prepared) == 0 {
 		return nil, errNothingPrepared
 	}
+	// The job may have been killed before it synced the manifests. Sync them before the commit, or a
+	// power failure could lose the manifest of a committed checkpoint.
 	if err := stored.MakeDurable(t.catalog, prepared); err != nil {
 		return nil, err
 	}

@@ -67,6 +67,8 @@ func (j *Job) Keep(plan *Rebuild, request *checkpoint.Rebuild) error {
 	if err := j.checkKept(d); err != nil {
 		return j.withOpenWindow(err, plan.Scope)
 	}
+	// KeepsRekeying is true if an operator is kept only because it gives a table the key by which a
+	// kept join reads it. The running job must then report at least SharedLookupVersion.
 	plan.KeptSteps, plan.KeepsSharedLookup = d.Owners, d.KeepsRekeying
 	err := j.requirePause(plan, request, d.SharesState(now))
 	if refusal, found := errors.AsType[*RefusedError](err); found {
@@ -122,6 +124,7 @@ func (j *Job) checkKept(d topology.Division) error {
 //
 // Unlike for an append topic, the user cannot waive this pause with --accept=unfinished.
 func (j *Job) requirePause(plan *Rebuild, request *checkpoint.Rebuild, sharesState bool) error {
+	// These risks concern every exact repair. A plan that is exact already has them.
 	if !plan.Exact {
 		plan.Risks = append(plan.Risks, j.sharedTableRisks()...)
 	}

@@ -121,6 +121,8 @@ func (j *Job) PlanRebuild(
 	if plan.Scope, err = j.scopeOf(ctx, request, from); err != nil {
 		return nil, err
 	}
+	// The order matters: applyScope sets plan.Kept, which silence and the risks read, and silence
+	// sets plan.Exact.
 	j.applyScope(plan)
 	if err := j.silence(plan); err != nil {
 		return nil, err
@@ -128,9 +130,11 @@ func (j *Job) PlanRebuild(
 	plan.Risks = append(plan.Risks, j.historyRisks(ctx, plan, from)...)
 	plan.Risks = append(plan.Risks, j.moveRisks(plan)...)
 	if from != nil {
+		// The 0 means that no repair is meant to be undone, as one can be in a rollback.
 		plan.Risks = append(plan.Risks, j.undoneRepairs(from, plan.Kept, 0)...)
 	}
 	plan.Counted = j.tablesToCount(plan, request)
+	// A shared table puts appended records at risk, and Exact means that a replayed query has some.
 	if plan.Exact {
 		plan.Risks = append(plan.Risks, j.sharedTableRisks()...)
 	}
@@ -140,6 +144,7 @@ func (j *Job) PlanRebuild(
 		if c.Skipped != "" {
 			return nil, refuse("topic %s cannot be corrected: %s; give its sink a new topic", c.Topic, c.Skipped)
 		}
+		// With this consent, the repair treats the rows of other producers as the job's own.
 		c.OwnsAll = slices.Contains(request.Accepted, OtherWriters)
 	}
 	return plan, nil
@@ -193,6 +198,7 @@ func (j *Job) whyNoRebuild(from *checkpoint.Savepoint) string {
 // silence lists the topics to which the replay writes nothing, because the job has already written
 // their results. If such a topic holds appended records, the replay must end exactly where the job
 // has stopped, and the windows must be unchanged. Otherwise records would be lost or repeated.
+// plan.Exact records that demand.
 func (j *Job) silence(plan *Rebuild) error {
 	for _, t := range j.Outputs {
 		if t.Topic != j.Settings.Ledger && includes(j.Last.Outputs, t) {
@@ -207,6 +213,9 @@ func (j *Job) silence(plan *Rebuild) error {
 			continue
 		}
 		if !slices.Contains(plan.Silent, name) {
+			// The append topic is new, so the replay fills it. Only the job can do that, so the command
+			// makes no head start. The job also refuses to abandon the replay while its request stands,
+			// because a second replay would append the same records again.
 			plan.Rebuilding.Appends = true
 			continue
 		}
@@ -233,7 +242,9 @@ func (j *Job) checkPause(plan *Rebuild, waits bool) error {
 	if waits && slices.ContainsFunc(j.Last.Positions, loads) {
 		return refuse("it is still loading a table; try again when it has")
 	}
-	// The former pipeline loops if one of its inputs is also one of its outputs.
+	// The former pipeline loops if one of its inputs is also one of its outputs. Unsupported refuses
+	// that in the new pipeline. An exact repair also relies on where the former one has stopped, so
+	// the same rule applies to it.
 	loops := func(p record.Position) bool { return j.Last.Written.Topic(p.Topic).Topic != "" }
 	if plan.Exact && slices.ContainsFunc(j.Last.Positions, loops) {
 		return refuse("its former pipeline reads its own output")

@@ -29,6 +29,8 @@ func (j *Job) scopeOf(
 
 	e := j.edit()
 	l, err := j.findLosses(ctx, from)
+	// A replay from a savepoint gets its tables from there. Only one from an empty state may take
+	// them from the job's state.
 	var tables []string
 	if err == nil && from == nil {
 		tables, err = e.chooseTables(ctx, request, l)
@@ -117,7 +119,8 @@ func (j *Job) evidenceFor(t *sinkTopic, request *checkpoint.Rebuild, l *losses) 
 	for _, s := range j.Sources {
 		name := subscription.SourceOf(s.Name)
 		// Find the lowest watermark of this query's sources, and whether one has a start time. A
-		// table is skipped unless a temporal join reads it (FOR SYSTEM_TIME AS OF an event time).
+		// table is skipped, because the query needs only its current rows and not its history, unless
+		// a temporal join reads it (FOR SYSTEM_TIME AS OF an event time).
 		if !upstream[name] || s.Table && !s.ReadAsOf {
 			continue
 		}

@@ -53,6 +53,7 @@ func (s *Selection) Avoid(err error) bool {
 // SelectForRebuild keeps the unchanged queries that the request does not name. It keeps none if no
 // query is changed or named, because the user then wants all results computed again.
 func (j *Job) SelectForRebuild(request *checkpoint.Rebuild) *Selection {
+	// hasPurpose is false, because a rebuild that keeps every topic would do nothing.
 	return j.edit().selectOthers(false, func(topic string) bool {
 		return slices.Contains(request.Also, topic) || namesLostHistory(request, topic)
 	})
@@ -69,6 +70,8 @@ func (j *Job) SelectForRollback(to *checkpoint.Savepoint, also []string) *Select
 		return j.Settings.Graph.SinkOf(k.Topic) == nil
 	})
 	return e.selectOthers(removesQuery, func(topic string) bool {
+		// q.Edited is the last checkpoint at which the topic may have had another query. span.To is the
+		// last checkpoint whose results a repair has replaced, so that repair began right after it.
 		q := j.Last.Written.Query(topic)
 		span, isRepaired := q.RepairOf(to.Checkpoint)
 		return slices.Contains(also, topic) || q.Edited >= to.Checkpoint || isRepaired && span.To == to.Checkpoint

@@ -151,8 +151,9 @@ func withTopic(groups []checkpoint.SettledTopics, topic string, at checkpoint.Se
 	return append(groups, checkpoint.SettledTopics{Topics: []string{topic}, Settled: at})
 }
 
-// settledTopicsOf returns the topics that have their own settled checkpoint in m, grouped by that
-// checkpoint and with its input positions.
+// settledTopicsOf returns a copy of m.Written.SettledTopics in which each group has its input
+// positions. A manifest omits them for a group that is settled at the manifest's own checkpoint,
+// but the later manifests that inherit the group need them.
 func settledTopicsOf(m *checkpoint.Manifest) (groups []checkpoint.SettledTopics) {
 	for _, group := range m.Written.SettledTopics {
 		for _, topic := range group.Topics {

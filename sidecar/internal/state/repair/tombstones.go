@@ -35,7 +35,9 @@ const (
 	otherRowsToo
 )
 
-// awaitsRewrite reports whether the next attempt begins to write the rows of a topic again.
+// awaitsRewrite reports whether the next attempt begins to write the rows of a topic again. That
+// is so if judgeTombstones has asked for it (Rewrite), the rewrite has not begun (RewriteTo is nil),
+// and the topic is not left out of the corrections (Skipped has no reason).
 func awaitsRewrite(c checkpoint.Correction) bool {
 	return c.Rewrite && c.RewriteTo == nil && c.Skipped == ""
 }

@@ -15,7 +15,8 @@ import (
 
 const (
 	// maxProducers limits Written.Producers, the Kafka producer IDs by which a repair recognizes the
-	// job's own records in a topic. A producer ID lasts for about 32,000 checkpoints.
+	// job's own records in a topic. A producer ID lasts for about 32,000 checkpoints, because Kafka
+	// replaces it only when its 16-bit epoch is used up.
 	maxProducers = 256
 	// settledCheckpoints is the number of checkpoints in a row that must find no work left before a
 	// pause or a replay is done. One is too few, because it may precede a watermark that one
@@ -25,7 +26,8 @@ const (
 
 // Tracker adds up the reports of the subtasks for each checkpoint of an attempt. From them it
 // derives how far the outputs are written, and how far a repair has come. Any goroutine may use it.
-// The nil Tracker belongs to a job without transactions.
+// A job without transactions has a nil Tracker. Report, Complete and Committed then do nothing, but
+// Await and Progress must not be called.
 type Tracker struct {
 	// ends has the offsets of the cut, by source and partition.
 	ends map[string][]int64
@@ -150,6 +152,8 @@ func (t *Tracker) at(n record.CheckpointID) summary {
 		if id > n {
 			break
 		}
+		// extend and advance replace s.written and s.repair by copies. They must come first, because
+		// countLate and noteSettled change those in place.
 		s.written = t.mu.open[id].extend(*s.written)
 		if s.repair != nil {
 			s.advance(t.mu.open[id], t.ends)

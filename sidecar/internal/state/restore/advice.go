@@ -67,7 +67,8 @@ func (a advisor) replaceStarts(ctx context.Context) error {
 	for _, c := range before.Ignored(a.settings.Graph, staying(a.positions, a.moves)) {
 		start := inputs.Node(a.settings.Graph, c.Operator).Start
 		// A rebuild of all state obeys a start at the earliest offset or at a fixed time. Such an
-		// edit does take effect, and needs no warning.
+		// edit does take effect, and needs no warning. repair.StartOf returns only those two kinds of
+		// start unchanged.
 		if !a.startsOver || repair.StartOf(start) != start {
 			a.status.Warn(c.Reason)
 		}
@@ -203,7 +204,8 @@ func (a advisor) warnOfMissingRows(at *draft) {
 	for _, topic := range repair.Recreated(at.Outputs, repair.KnownOutputs(&checkpoint.Manifest{Repair: at.Repair})) {
 		a.status.Warn(fmt.Sprintf(waits, topic))
 	}
-	// A new job has no stored state, and so no earlier topics.
+	// at.continuing has the settings as adapted to the stored state. It is nil in a new job, which has
+	// no earlier topics.
 	if at.continuing == nil {
 		return
 	}
@@ -213,7 +215,7 @@ func (a advisor) warnOfMissingRows(at *draft) {
 		a.status.Withdraw(fmt.Sprintf(waits, topic))
 		if topology.UseOf(g, topic).Upserts && !isFilled(g, at.Transitions, topic) {
 			text := "topic " + topic + " was recreated, and lacks rows that the job cannot write again from its state"
-			warnOfRows(a.settings, a.status, topic, text, true)
+			warnOfRows(a.settings, a.status, topic, text, true) // true: only a rebuild corrects the topic
 		}
 	}
 }

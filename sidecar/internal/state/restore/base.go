@@ -20,7 +20,8 @@ import (
 type draft struct {
 	Point
 	// continuing is a copy of the settings whose graph is adapted to continue from the stored state;
-	// see topology.GraphFor. It is nil in a new job.
+	// see topology.GraphFor. The phases that compare or convert that state must use this graph, because
+	// the job will run it. It is nil in a new job, which has no such state.
 	continuing *settings.Settings
 	// entries are those of the restored checkpoint or savepoint.
 	entries stored.Entries
@@ -47,6 +48,9 @@ func chooseBase(ctx context.Context, load *loader, found recovered, asked reques
 	// With --replay=N, the user asks to go back to the savepoint of --from-savepoint although checkpoint
 	// N is committed. If N is the last checkpoint, that has priority over a rollback or a rebuild.
 	if last != nil && flags.Replay != last.Checkpoint {
+		// A new repair records returnTo as the checkpoint with the job's complete state. A checkpoint
+		// from the replay of a rebuild has no such state, so the one from before that rebuild
+		// (beforeReplay) takes its place.
 		returnTo := cmp.Or(asked.beforeReplay, found.manifest)
 		if at, err := rollBack(ctx, load, last, found.manifest, returnTo); at != nil || err != nil {
 			return at, err

@@ -73,7 +73,8 @@ func (b rebuilder) begin(ctx context.Context, request *checkpoint.Rebuild) (*dra
 	plan, err := b.planner().plan(ctx, request)
 	// The last checkpoint may hold results that are due and not yet written (Unfinished). The former
 	// pipeline must write them in the phase Pausing, before the replay. If the rebuild does not change
-	// the pipeline, this attempt runs that phase, and a later one begins the rebuild.
+	// the pipeline, and its request asks for that phase (Pause), this attempt runs it, and a later
+	// one begins the rebuild.
 	if err == nil && plan.Unfinished && plan.Rebuilding.Unchanged && request.Pause {
 		return nil, nil
 	}
@@ -89,6 +90,8 @@ func (b rebuilder) begin(ctx context.Context, request *checkpoint.Rebuild) (*dra
 		return nil, fmt.Errorf("a rebuild is requested, which weir rebuild --cancel withdraws: %w", err)
 	}
 
+	// The store keeps this manifest until the replay ends, so that the job can return to it if the
+	// rebuild is abandoned.
 	plan.Rebuilding.Former = b.returnTo
 	// A checkpoint without a history is from an earlier release. If the rebuild is canceled, that
 	// release must be able to read the manifests, and it does not know the counts of table rows.
@@ -176,6 +179,9 @@ func (b rebuilder) beginReplay(
 
 // useHeadStart restores m in place of the job's last checkpoint, as the beginning of the rebuild r.
 func (b rebuilder) useHeadStart(ctx context.Context, r *checkpoint.Repair, m checkpoint.Manifest) (*draft, error) {
+	// The head start supplies the state and the positions, but was computed outside the job. The
+	// checkpoint IDs, the cursors and the record of the restored savepoint continue from the job's
+	// last checkpoint, as in startOver.
 	last := b.last
 	m.Checkpoint, m.Created = last.Checkpoint, last.Created
 	m.Savepoint, m.Cursors = last.Savepoint, last.Cursors
@@ -197,6 +203,8 @@ func (b rebuilder) useHeadStart(ctx context.Context, r *checkpoint.Repair, m che
 		lackedInput := func(was checkpoint.Correction) bool { return was.Topic == c.Topic && was.Partial }
 		r.Outputs[i].Partial = c.Partial || slices.ContainsFunc(m.Repair.Outputs, lackedInput)
 	}
+	// The correctors have stored the last row that the replay has computed for each output key so
+	// far. The corrections need those rows; see package correct.
 	at.Base.States = append(at.Base.States, correctorStates(r, &m)...)
 	return at, nil
 }

@@ -31,6 +31,8 @@ func rollBack(
 	}
 	s.Logger.Warn("rolling back on request; the results since the savepoint are written again",
 		"savepoint", saved.Name, "of_checkpoint", saved.Checkpoint, "last_checkpoint", m.Checkpoint)
+	// Store how far the job had read, so that later commands know which input was read twice. The file
+	// may precede a restore that fails: it counts only once a checkpoint names m in Origin.Replayed.
 	if !load.isDryRun() {
 		if err := load.catalog.RecordReplay(ctx, m); err != nil {
 			return nil, err
@@ -60,10 +62,11 @@ func rollBack(
 		job.KeepInRollback(r, kept, returnTo)
 	}
 
+	// at.began enters the rollback into the history of the queries, whether or not it needs a repair.
+	at.began = &repair.Beginning{From: saved.Savepoint, Kept: kept}
 	// The rollback needs a repair if it has a topic to correct or to keep, or a recreated upsert
 	// topic to fill. Otherwise its upsert topics all stay uncorrected, and that outcome is recorded
 	// at once.
-	at.began = &repair.Beginning{From: saved.Savepoint, Kept: kept}
 	isRecreated := len(r.Outputs) > 0 && repair.Recreated(at.Outputs, saved.Outputs) != nil
 	// A recreated topic is filled at the end of a repair, unless the job's settings rule repairs out.
 	refillsLater := isRecreated && repair.Unsupported(s) == ""
@@ -80,7 +83,7 @@ func rollBack(
 // keptByRollback returns the topics whose queries keep their newer state in the requested rollback.
 // The command has checked that this is possible, but the job has run on since, so the checks are
 // repeated. If they fail, the rollback is refused if the request requires keeping the topics.
-// Otherwise it replays them too, with a warning.
+// Otherwise it replays them too, with a warning. A dry run skips these checks and keeps nothing.
 func keptByRollback(ctx context.Context, load *loader, job *repair.Job) ([]string, error) {
 	request, err := load.catalog.Rollback(ctx)
 	if err == nil && request == nil {

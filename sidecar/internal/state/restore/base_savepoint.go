@@ -68,7 +68,7 @@ func (f savepointFlag) savepointOrCheckpoint(
 	}
 	if err := f.newerResults(m, saved); err != nil {
 		// The job has started from a savepoint of this name, but the digest differs: the flag is a
-		// leftover.
+		// leftover. m is not nil here, because newerResults never fails for a new job.
 		if r.Replay == 0 && m.Savepoint != nil && m.Savepoint.Name == r.Savepoint {
 			f.settings.Logger.Warn("the savepoint was recreated after the job started from it; "+
 				"continuing from the last checkpoint", "savepoint", r.Savepoint,
@@ -109,7 +109,7 @@ func (f savepointFlag) replaceLostCheckpoint(ctx context.Context, last *txsink.W
 	}
 	// The savepoint is of another checkpoint, and --replay does not allow results to be repeated.
 	if saved.Manifest != last.Manifest.Digest && r.Replay != last.Checkpoint {
-		lost.Savepoint = r.Savepoint
+		lost.Savepoint = r.Savepoint // err then offers the --replay that would restore it
 		return nil, err
 	}
 	if err := f.refuseDoubtfulMoves(saved, last.Manifest); err != nil {
@@ -141,6 +141,7 @@ func (f savepointFlag) newerResults(m *checkpoint.Manifest, saved *checkpoint.Sa
 		return nil
 	}
 	if m != nil && !sameResults(m, saved.Savepoint) {
+		// fork is the name under which another job finds this savepoint. The error mentions it.
 		fork := saved.Job + "/" + saved.Name
 		if strings.Contains(r.Savepoint, "/") {
 			fork = r.Savepoint
@@ -189,6 +190,8 @@ func (f savepointFlag) useSavepoint(
 	ctx context.Context, saved *checkpoint.Saved, base Base, last *checkpoint.Manifest,
 ) (*draft, error) {
 	r, layout := f.settings.Restore, f.load.layout
+	// Refuse a savepoint that was taken against another Kafka cluster, unless the settings accept
+	// that. This check names all options that such a move needs in one error.
 	if err := f.load.mirrors(layout).offerMoveFrom(ctx, saved.Savepoint, f.ledger, f.load.seeks); err != nil {
 		return nil, err
 	}

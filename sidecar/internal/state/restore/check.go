@@ -48,6 +48,7 @@ func (c *Checker) Check(
 	if err != nil || p.at.entries.State == nil { // without stored state there is nothing to convert
 		return err
 	}
+	// Stored records may wait for a topic that the edit has removed. It must still be writable.
 	if err := p.formerFinder().check(ctx, p.at.Plan.FormerRows(p.at.Transitions)); err != nil {
 		return err
 	}
@@ -55,7 +56,8 @@ func (c *Checker) Check(
 }
 
 // checkEntries converts the stored entries on trial, unless a recent trial has the answer. It has
-// no timeout, because its time depends on the size of the state.
+// no timeout, because its time depends on the size of the state. at.continuing has the settings
+// with the form of the graph that fits the stored state, for which at.Transitions were made.
 func (c *Checker) checkEntries(ctx context.Context, at *draft) error {
 	began := time.Now()
 	if last := c.last.Load(); last != nil && began.Before(last.expires) &&

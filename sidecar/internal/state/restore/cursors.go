@@ -20,7 +20,8 @@ import (
 type cursorFinder struct {
 	settings *settings.Settings
 	kafka    *kafka.Cluster
-	outputs  []checkpoint.Topic
+	// outputs has all topics that the job writes, and so the topic of each sink with deliver.
+	outputs []checkpoint.Topic
 	// restored are the cursors of the base.
 	restored []record.Position
 }
@@ -54,7 +55,8 @@ func (cf cursorFinder) storedCursors(t checkpoint.Topic) (cursors []record.Posit
 			continue
 		}
 		// The cursor is valid if the topic is still the same one and has its partition. Without
-		// --accept-loss, an invalid cursor is passed on unchanged, and keeps its old topic ID.
+		// --accept-loss, an invalid cursor is passed on unchanged, and keeps its old topic ID. The
+		// consumer that delivers the topic then refuses it, so that the loss is reported.
 		if !t.ID.Replaces(c.TopicID) && int(c.Partition) < t.Partitions {
 			c.TopicID = t.ID // the cursor may be from before the brokers reported IDs
 		} else if settings.AcceptsLoss(cf.settings, t.Topic) {

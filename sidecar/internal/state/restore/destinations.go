@@ -98,6 +98,8 @@ func (d destinationNoter) warnOfEarlierResults(ctx context.Context, topic string
 // in its topic at which the results in the new layout begin. The present ends of the topic are
 // those offsets, because the earlier attempts are fenced, and this one has not written yet.
 func (d destinationNoter) noteLayouts(ctx context.Context) error {
+	// ReadingBack lists the sinks with a destination. written has the topic of each, because LayOut
+	// has looked up all topics that the job writes.
 	written := d.layout.Outputs
 	for _, sink := range graphOf(d.settings, d.layout.Plan).ReadingBack() {
 		if sink.Files == nil {

@@ -57,6 +57,8 @@ func (f forwarder) forward(
 		return nil
 	}
 
+	// addFormerOutputs must precede Forward. It adds the former outputs to the plan, and marks the rows
+	// that Forward is to discard or to compare with newer ones.
 	former := f.plan.FormerRows(f.transitions)
 	opened, err := f.addFormerOutputs(ctx, former)
 	if err != nil {
@@ -143,7 +145,8 @@ func (f forwarder) warnOfUnwritten(rows *topology.FormerRows, count int, reason 
 }
 
 // warnOfUndelivered reports rows that stay in their topic, because its destination has left the
-// pipeline too.
+// pipeline too. Either a note in the checkpoint store (destinationNotes) or a restored cursor shows
+// that the topic has had a destination.
 func (f forwarder) warnOfUndelivered(ctx context.Context, topic string, count int) error {
 	hadDestination, err := f.catalog.Notes(destinationNotes).Texts(ctx)
 	inTopic := func(c record.Position) bool { return c.Topic == topic }

@@ -63,6 +63,7 @@ func (r *Resolver) LayOut(ctx context.Context) (l Layout, err error) {
 		return l, err
 	}
 	topics := slices.Concat(inputs, matched, settings.Written(s))
+	// Reload the cached metadata, which may have the partition counts of an earlier attempt.
 	_ = r.Kafka.Look(ctx, topics...) // the loop reports the error of each topic
 	named, _ := s.Graph.Topics()
 	l.Partitions = topology.Partitions{}
@@ -82,6 +83,7 @@ func (r *Resolver) LayOut(ctx context.Context) (l Layout, err error) {
 			l.Outputs = append(l.Outputs, checkpoint.Topic{Topic: name, ID: record.TopicID(t.ID), Partitions: len(t.Partitions)})
 		}
 	}
+	// Only the cluster and topic IDs can show that an input from kafka_clusters is one of the outputs.
 	if err := r.checkLoops(ctx, inputs, l.Outputs); err != nil {
 		return l, err
 	}

@@ -90,6 +90,10 @@ func (l *loader) checkpoint(ctx context.Context, m *checkpoint.Manifest, manifes
 		return at, err
 	}
 
+	// Check fits the in-flight records to the new plan, and updates inFlight.Files to match. If the
+	// plan has no place for a record, Check may read its input record from Kafka again. originals has
+	// those input records. Moved tells Check that --seek moves a source, after which the stored
+	// offsets may name other records.
 	inFlight := from.InFlightRecords(l.catalog, at.Transitions)
 	inFlight.Moved = len(at.moves) > 0
 	originals, err := inFlight.Check(ctx, l.settings, at.Plan)
@@ -193,6 +197,8 @@ func (l *loader) savepoint(ctx context.Context, chosen chosenSavepoint) (*draft,
 		return nil, err
 	}
 	at.Seeks = l.mergeSeeks(savedSeeks)
+	// If --seek has moved a source to a copy of its topic since the savepoint, the offsets of the
+	// savepoint do not belong to that copy. With precedesCopy, --accept-loss does not skip that check.
 	mirrors := l.mirrors(at.Layout)
 	mirrors.fromSavepoint, mirrors.precedesCopy = chosen.byFlag, l.seeks.LeftTopicSince(savedSeeks)
 	if err := l.adoptPositions(ctx, at, s.Positions, mirrors); err != nil {
@@ -216,8 +222,10 @@ func (l *loader) fitSavepoint(s stored.Savepoint, widths topology.Partitions) (f
 		return fitted{}, err
 	}
 
+	// Unlike the state of a checkpoint, that of a savepoint can be restored with any number of key
+	// groups. Its in-flight records cannot, because their keys do not always tell their groups.
 	var groups int
-	if len(s.InFlight) > 0 { // the records are stored with their key groups
+	if len(s.InFlight) > 0 {
 		groups = s.Groups
 	}
 	layout, err := l.layout.fit(l.settings, s, widths, groups)
@@ -282,6 +290,7 @@ func (l *loader) adoptPositions(
 ) (err error) {
 	at.Plan.KeepSourceNames(positions)
 	at.moves = pendingMoves(l.settings, at.Seeks)
+	// The checks below skip the positions that a move replaces, because the job will not use them.
 	positions = staying(positions, at.moves)
 	if err := mirrors.offerCopies(ctx, positions, at.Seeks); err != nil {
 		return err

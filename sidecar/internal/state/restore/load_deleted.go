@@ -60,6 +60,7 @@ func (d deletedInputs) forget(ctx context.Context, p record.Position, positions 
 	}
 	if seen != nil { // the previous attempt has done all or a part of the waiting
 		patience := inputs.ConfirmAfter(d.settings.Timeouts.Missing)
+		// min bounds the wait if the note's time lies in the future of this machine's clock.
 		if err := sleep.For(ctx, min(patience, patience-time.Since(seen.Since))); err != nil {
 			return err
 		}
@@ -69,7 +70,8 @@ func (d deletedInputs) forget(ctx context.Context, p record.Position, positions 
 	}
 
 	switch {
-	case seen.ReadBy(positions): // the positions have reached the end offsets in the note
+	// The positions have reached the end offsets in the note. Without a note (nil), ReadBy is false.
+	case seen.ReadBy(positions):
 		d.status.Warn(fmt.Sprintf("source %s: the topic was deleted, and the job continues without it; the job had "+
 			"read it to its end, so only records from after the last fetch can be lost", p.Source))
 	case settings.AcceptsLoss(d.settings, p.Source):

@@ -34,9 +34,12 @@ type mirrorCheck struct {
 	// txns is nil if the check runs beside a running job, and not as part of an attempt.
 	txns   *txsink.Transactions
 	layout Layout
-	// fromSavepoint is true if the positions are those of --from-savepoint.
+	// fromSavepoint is true if the positions are those of --from-savepoint. The group at which a
+	// source is configured to start is then never offered; see groupsFor.
 	fromSavepoint bool
-	// precedesCopy is true if the restored savepoint is older than a move to another topic.
+	// precedesCopy is true if the restored savepoint is older than a move to another topic. The
+	// group's offsets then belong to a later checkpoint, and do not match the savepoint's state. So
+	// offerCopies refuses a replaced topic without suggesting a --seek.
 	precedesCopy bool
 }
 
@@ -65,7 +68,7 @@ func (c mirrorCheck) offerCopies(ctx context.Context, positions []record.Positio
 		if c.precedesCopy {
 			return &seek.RewoundError{Source: source}
 		}
-		option := c.copyOption(ctx, source, applied, false)
+		option := c.copyOption(ctx, source, applied, false) // false: the job is still in its Kafka cluster
 		if option != "" && !slices.Contains(offer.Options, option) {
 			offer.Cause, offer.Options = cause, append(offer.Options, option)
 		}
@@ -123,10 +126,12 @@ func (c mirrorCheck) offerMove(ctx context.Context, lost *failure.LostLedgerErro
 	applied := seeksIn([]byte(m.Plan))
 	moves := pendingMoves(c.settings, applied)
 	mirrored := len(moves) > 0
+	// These positions still need a --seek: they are in the job's own Kafka cluster, and no pending
+	// move replaces them.
 	local := staying(inputs.Local(m.Positions), moves)
 	for _, s := range c.layout.Plan.Sources {
 		if slices.ContainsFunc(local, func(p record.Position) bool { return p.Source == s.Name }) {
-			option := c.copyOption(ctx, s.Name, applied, true)
+			option := c.copyOption(ctx, s.Name, applied, true) // true: the job is in another Kafka cluster
 			mirrored = mirrored || option != ""
 			own := seek.Request{Source: s.Name, Kind: seek.ToGroup, Group: c.settings.Group}
 			offer.Options = append(offer.Options, cmp.Or(option, applied.Option(own)))

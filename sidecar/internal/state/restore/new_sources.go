@@ -46,6 +46,8 @@ func (n newSources) starts(ctx context.Context) ([]record.Position, error) {
 		}
 		all = append(all, positions...)
 	}
+	// startOf may have waited for a consumer group to stop. The plan lacks any partition that was
+	// added meanwhile, so the job would read it from its beginning, and not from the group's offset.
 	return all, n.checkLayout(ctx)
 }
 
@@ -90,6 +92,7 @@ func (n newSources) needingOffsets() (list []groupstart.Source) {
 // state.
 func (n newSources) feedingNewWindows() map[string]bool {
 	sources := map[string]bool{}
+	// Cutoffs calls the function for exactly those sources. Its own result is not needed.
 	graphOf(n.settings, n.plan).Cutoffs(n.transitions, func(source string) cutoff.Cutoff {
 		sources[source] = true
 		return cutoff.None()

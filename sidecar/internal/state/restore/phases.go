@@ -20,15 +20,18 @@ type phases struct {
 	layout Layout
 	// txns is nil if the phases run while the job is still running, which they must not fence.
 	txns *txsink.Transactions
-	// began is when the attempt began.
+	// began is when the attempt began. It is unrelated to at.began, which is non-nil if the attempt
+	// begins a rebuild or a rollback.
 	began time.Time
 	// dryRun is true if the phases must write nothing.
 	dryRun bool
 
 	// recovered and requests are the results of recoverLastCommit and readRequests.
+	// requests.last is the checkpoint that the attempt follows, and is nil if the job has none.
 	recovered recovered
 	requests  requests
-	// at is the state from which the attempt starts. The later phases complete its Point.
+	// at is the state from which the attempt starts. The later phases complete its Point. It is nil
+	// until restoreBase has run. base.go describes its other fields, such as rebuilds.
 	at *draft
 }
 
@@ -251,6 +254,8 @@ func (p *phases) trackRereadInput(ctx context.Context) (err error) {
 	return err
 }
 
+// noteDestinations records in the checkpoint store which topics have a destination, such as a
+// database, and warns if an edit has dropped one.
 func (p *phases) noteDestinations(ctx context.Context) error {
 	at := p.at
 	d := destinationNoter{

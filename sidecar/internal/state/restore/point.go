@@ -66,7 +66,9 @@ type Point struct {
 	Transitions []topology.Transition
 	// FormerOutputs is empty unless an edit has removed a topic while records were waiting for it.
 	FormerOutputs FormerOutputs
-	// FromSavepoint is true if Base has the state of the savepoint that the settings name.
+	// FromSavepoint is true if Base has the state of the savepoint that the settings name. The
+	// attempt then ignores how long partitions were quiet in the previous attempt, and offers no state
+	// files for other instances to preload.
 	FromSavepoint bool
 	// Claimed is the savepoint that the job deletes after its next checkpoint, or nil.
 	Claimed *checkpoint.Saved
@@ -108,6 +110,8 @@ func (at *Point) UnreadPositions() (unread []record.Position) {
 	}
 	for _, p := range at.Base.Positions {
 		if plans.SourceIndex(at.Plan, p.Source) < 0 && !renamed[p.Topic] && !at.deleted[p.Source] {
+			// Keep only the offset at which the initial rows of a table end. If it were measured again,
+			// later changes would count as initial rows.
 			p.Clock = record.Clock{Measured: p.Clock.Measured, InitialEnd: p.Clock.InitialEnd}
 			unread = append(unread, p)
 		}

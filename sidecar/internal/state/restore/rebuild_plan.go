@@ -112,6 +112,7 @@ func (p rebuildPlanner) plan(ctx context.Context, request *checkpoint.Rebuild) (
 		from, state = plan.saved.Savepoint, stored.Savepoint{Saved: plan.saved}
 	}
 	widths := outputs.Widths(p.settings.Graph, p.last, p.layout.Outputs)
+	// With 0, the number of key groups is chosen as for a new job.
 	if plan.layout, err = p.layout.fit(p.settings, state, widths, 0); err != nil {
 		return plannedRebuild{}, err
 	}
@@ -127,6 +128,7 @@ func (p rebuildPlanner) plan(ctx context.Context, request *checkpoint.Rebuild) (
 	if err != nil {
 		return plannedRebuild{}, err
 	}
+	// So far the plan names only the kept outputs. Keep adds the operators whose state they need.
 	return plan, p.job(plan.layout.Layout).Keep(plan.Rebuild, request)
 }
 
@@ -173,7 +175,8 @@ func (p rebuildPlanner) tryKeptState(ctx context.Context, plan plannedRebuild) e
 	entries := stored.CheckpointEntries(stored.Checkpoint{Manifest: p.last}, p.settings, p.catalog)
 	for _, obstacle := range entries.Try(ctx, continuing, list) {
 		// NeedsStop means that only this checkpoint has the problem, and that the last checkpoint
-		// of a graceful stop would not. That is no reason to refuse the plan.
+		// of a graceful stop would not. That is no reason to refuse the plan, because a rebuild
+		// that keeps state first makes the job finish its work; see repair.Job.Keep.
 		if !obstacle.NeedsStop {
 			return obstacle.Err
 		}
@@ -187,6 +190,7 @@ func (p rebuildPlanner) misfit(ctx context.Context, plan plannedRebuild, m *chec
 	ctx, cancel := context.WithTimeoutCause(ctx, p.settings.Timeouts.Start, failure.ErrStartTimeout)
 	defer cancel()
 	r, layout := plan.Repair, plan.layout.Layout
+	// Misfit also gives a reason if m or m.Repair is nil, so the code below can use both.
 	if reason, err := p.job(layout).Misfit(ctx, r, m); reason != "" || err != nil {
 		return reason, err
 	}
@@ -200,6 +204,7 @@ func (p rebuildPlanner) misfit(ctx context.Context, plan plannedRebuild, m *chec
 		!slices.Equal(m.Repair.KeptSteps, r.KeptSteps) {
 		return "it was computed for another set of queries", nil
 	}
+	// With the key groups of m, some subtasks would own none, although a full replay would use them.
 	if m.Groups < min(layout.Plan.Subtasks, layout.Plan.Groups) {
 		return "it has fewer key groups than the job has subtasks", nil
 	}

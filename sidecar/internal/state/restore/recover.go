@@ -70,7 +70,7 @@ func (r recovery) fromStore(ctx context.Context, m *checkpoint.Manifest, manifes
 		return recovered{}, err
 	}
 	if m != nil {
-		r.lease.NoteCommit()
+		r.lease.NoteCommit() // so that checkEmptyStore can tell later if the checkpoints get lost
 	} else if err := r.checkEmptyStore(ctx); err != nil {
 		return recovered{}, err
 	}

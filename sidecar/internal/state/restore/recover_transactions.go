@@ -52,6 +52,9 @@ func (t inDoubtTransactions) resolve(ctx context.Context) (*txsink.Witness, erro
 	if err := t.duplicates.CheckTransactions(ctx, t.txns, hint); err != nil {
 		return nil, err
 	}
+	// The prepared checkpoints have a stored manifest but no visible commit record, and recovery may
+	// commit them. Their writer may have been killed before its last fsync, so sync them first. A power
+	// failure could otherwise lose the manifest of a committed checkpoint.
 	prepared, err := stored.Prepared(ctx, t.catalog, hint, t.settings.Logger)
 	if err != nil {
 		return nil, err

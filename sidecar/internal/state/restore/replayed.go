@@ -34,9 +34,9 @@ type replayRange struct {
 // rewoundInput is the input that a rollback without a repair reads again.
 type rewoundInput struct{ starts, ends []record.Position }
 
-// track stores how far a rebuild has replayed, once the rebuild can no longer be canceled. In any
-// other attempt, it returns the input that the last rollback still has to read again. last is the
-// checkpoint that the attempt follows.
+// track stores how far a rebuild has replayed, once the rebuild can no longer be canceled. weir dlq
+// reads those positions through Catalog.LastReplay. In any other attempt, track returns the input
+// that the last rollback still has to read again. last is the checkpoint that the attempt follows.
 func (r replayRange) track(ctx context.Context, last *checkpoint.Manifest) (rewoundInput, error) {
 	// The corrections begin with this attempt, because the last checkpoint still belongs to a rebuild's
 	// replay. Only such a checkpoint has Former, the manifest to which a cancellation would return.

@@ -42,11 +42,14 @@ type Resolver struct {
 	// rebuild that has put off its pause until that switch then begins the pause; see
 	// repair.Orders.Pauses.
 	HandsOver bool
-	// kafkaVerified is true once the brokers are known to be those of the job's checkpoints.
+	// kafkaVerified is true once the brokers are known to be those of the job's checkpoints. Later
+	// attempts then skip that check.
 	kafkaVerified bool
-	// startsNoted is true once the checkpoint store has the starts of the sources.
+	// startsNoted is true once the checkpoint store has the starts of the sources. Until then, each
+	// attempt tries to note them.
 	startsNoted bool
-	// firstBegan is when the first attempt began.
+	// firstBegan is when the first attempt began. A source that starts some time ago counts back
+	// from it, so that its start does not move with each failed attempt.
 	firstBegan time.Time
 	// subtasks is the job's number of subtasks. It is chosen for the first plan, and is 0 before
 	// that. Later plans reuse it, so that an added partition does not rescale the job.
@@ -60,6 +63,11 @@ type Resolver struct {
 
 // Resolve ends the in-doubt transactions in txns and returns the starting point of the attempt that
 // began at the given time. After an error only Point.Number is valid, and it may be 0.
+//
+// The order of the phases matters. checkCluster comes first, so that nothing is fenced on the wrong
+// brokers. Recovery must then decide which checkpoint is committed, before restoreBase can create
+// the Point that all later phases complete. applySeeks and startNewSources fix where the sources
+// start, which findUntilOffsets and findIncompleteWindows read. phases.go shows the inputs of each.
 func (r *Resolver) Resolve(ctx context.Context, l Layout, txns *txsink.Transactions, began time.Time) (Point, error) {
 	if r.firstBegan.IsZero() {
 		r.firstBegan = began

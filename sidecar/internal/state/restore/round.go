@@ -72,7 +72,8 @@ func ResolveRound(
 	}
 	// Note the partitions that have recent or unread records, so that the replay does not treat
 	// them as idle when it reaches its end offsets. A final round must emit all results that are
-	// due, so it lets no partition hold the watermark back in this way.
+	// due, so it lets no partition hold the watermark back in this way. The returned Point shares
+	// plan.Repair, so it gets Active too.
 	if !round.Final {
 		plan.Active, err = planner.job(p.at.Layout).Active(ctx, plan.Cut)
 	}

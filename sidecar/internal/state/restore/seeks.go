@@ -32,6 +32,7 @@ type seekApplier struct {
 type seekResult struct {
 	positions []record.Position
 	// translated are the positions that were taken from the offsets of the job's own consumer group.
+	// Without this list, the job would take those offsets for the commits of another consumer.
 	translated []record.Position
 	applied    seek.History
 }
@@ -57,6 +58,8 @@ func (s seekApplier) apply(ctx context.Context, positions []record.Position) (se
 			return seekResult{}, err
 		}
 	}
+	// A seek to a consumer group's offsets waits for that group to stop. A partition that was added
+	// meanwhile is missing from the plan, and would later be read from its beginning.
 	if len(pending) > 0 {
 		if err := s.checkLayout(ctx); err != nil {
 			return seekResult{}, err

@@ -127,6 +127,7 @@ func (w wayBack) recorded(ctx context.Context, c stored.Checkpoint, own string) 
 		return nil, err
 	}
 
+	// The savepoint must be in the old format too, or the earlier release could not read it.
 	prepared := prepares(u, c, own) && stored.IsOutdated(stored.Savepoint{Saved: saved})
 	if prepared || saved.Manifest == w.manifest().Digest {
 		return saved, nil
@@ -138,7 +139,8 @@ func (w wayBack) recorded(ctx context.Context, c stored.Checkpoint, own string) 
 func (w wayBack) manifest() record.Blob { return cmp.Or(w.beforeReplay, w.committed) }
 
 // record takes the savepoint of c, and records it for weir rollback. The record names no
-// earlier revision, because only the earlier binary can compute that.
+// earlier revision, because only the earlier binary can compute that. Instances is the number of
+// instances for which a rollback waits, and has the least value that a record allows.
 func (w wayBack) record(ctx context.Context, c stored.Checkpoint, own string) (*checkpoint.Saved, error) {
 	name := fmt.Sprintf("%s%d-%.8s", wayBackPrefix, c.Checkpoint, w.manifest().Digest)
 	saved, err := w.catalog.Savepoint(ctx, name)

@@ -54,6 +54,9 @@ func (w *baseWriter) fromCheckpoint(
 		return failure.WrapCheckpoint(err, w.settings.Job, c.Checkpoint, base.Manifest.Name)
 	}
 
+	// In the first attempt after a replay with kept outputs, the kept steps get their state from
+	// before the repair. at.continuing has the settings with the form of the pipeline that fits the
+	// stored state; see stored.Continuing.
 	if mergesKeptState(c.Repair, at.Repair) {
 		merged, err := w.migration(at).mergeKeptState(ctx, c, at.continuing)
 		base.States, base.Positions, at.Transitions = merged.states, merged.positions, merged.transitions
@@ -84,6 +87,8 @@ func (w *baseWriter) fromSavepoint(
 // its in-flight records.
 func (w *baseWriter) copyState(ctx context.Context, at *draft, inFlight stored.InFlight) (err error) {
 	base, m := &at.Base, w.migration(at)
+	// The plan must encode keys as the stored state does, and note which fields the stored rows lack.
+	// Holds reports whether a stored step may have entries.
 	m.keepForms(at.Transitions, at.entries.Holds)
 	w.collectOrphans(ctx, base.Manifest)
 	c, err := m.newConverter(at.entries)

@@ -37,6 +37,8 @@ type mergedState struct {
 func (m migration) mergeKeptState(
 	ctx context.Context, replayed stored.Checkpoint, continuing *settings.Settings,
 ) (mergedState, error) {
+	// before is the manifest from before the repair, with the checkpoint number of the replay. The
+	// division d lists the kept topics, and the sources and operators that feed them.
 	before, err := inPlaceOf(ctx, m.catalog, replayed.Manifest, replayed.Repair.KeptState())
 	if err != nil {
 		return mergedState{}, err
@@ -88,6 +90,9 @@ func replayedTransitions(
 // includes a clock, with the partition's watermark and its greatest event time. The replay's
 // position is no substitute: the replay may have started beyond the former offsets, and so may
 // never have seen those event times. All other sources continue from the replay.
+//
+// Both manifests have a Written. A repair needs transactions, and it keeps no output if the
+// checkpoint before it lacks that part (whyNoRebuild in package repair).
 func mergePositions(former, replayed *checkpoint.Manifest, d topology.Division) []record.Position {
 	type place struct {
 		source, topic string
@@ -115,6 +120,8 @@ func mergePositions(former, replayed *checkpoint.Manifest, d topology.Division) 
 		} else if p.Clock.Timed {
 			was.Clock.Watermark = max(was.Clock.Watermark, p.Clock.Watermark)
 		}
+		// The plan calls a source with a pattern SOURCE/TOPIC, and any other just SOURCE. placeOf
+		// matches both forms, so keep the one that the replay has.
 		was.Source = p.Source
 		merged[i] = was
 	}

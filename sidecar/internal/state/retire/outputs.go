@@ -94,7 +94,9 @@ func (p *Plan) addOutput(ctx context.Context, name string) (stays bool, _ error)
 
 // whyKept returns the reason why an output topic must stay, or "" if it can be removed.
 func (p *Plan) whyKept(ctx context.Context, topic *kafka.Topic) (string, error) {
+	// named lacks the topics that only match a sink's pattern, and those of an earlier pipeline.
 	_, named := p.settings.Graph.Topics()
+	// A topic that was deleted and created again has another ID, so it is not the one the job wrote.
 	isSame := func(t checkpoint.Topic) bool {
 		return t.Topic == topic.Name && !record.TopicID(topic.ID).Replaces(t.ID)
 	}

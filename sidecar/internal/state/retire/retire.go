@@ -89,6 +89,10 @@ func step(ctx context.Context, do func(context.Context) error) error {
 }
 
 // Survey finds the items of a job, and changes nothing. The caller closes the result.
+//
+// The order of the parts matters. openStores sets p.stores and p.last, and findReaders sets
+// p.readers, for the parts after them. The add methods run in the order in which Remove deletes
+// their items; see the package comment.
 func Survey(ctx context.Context, s *settings.Settings, o Options) (*Plan, error) {
 	p := &Plan{Job: s.Job, Items: []Item{}, options: o, settings: s}
 	for _, part := range []func(context.Context) error{
@@ -147,7 +151,9 @@ func (p *Plan) Pending() (items []*Item) {
 }
 
 // Remove removes the pending items. It first checks that the job is still stopped, and that this user
-// may remove all of them.
+// may remove all of them. checkStopped runs again after checkQuiet, which may wait, because the job
+// may have been started since Survey. noteCluster comes last, because it writes to the store, and a
+// refused removal must change nothing.
 func (p *Plan) Remove(ctx context.Context) error {
 	for _, check := range []func(context.Context) error{p.checkRights, p.checkQuiet, p.checkStopped, p.noteCluster} {
 		if err := step(ctx, check); err != nil {

@@ -41,6 +41,7 @@ func (p *Plan) openStores(ctx context.Context) (err error) {
 	}
 
 	for _, ref := range own.refs {
+		// The digest that was committed is unknown here (""), so Read checks only the embedded one.
 		p.last, err = own.catalog.Read(ctx, ref.Location, "")
 		if !errors.As(err, new(*checkpoint.CorruptError)) {
 			return err

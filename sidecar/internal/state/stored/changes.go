@@ -56,9 +56,12 @@ func transitions(s *settings.Settings, from State, rebuilding bool) ([]topology.
 	}
 	before.NoteClocks(from.Offsets())
 	before.NoteInFlight(inFlightOf(from)...)
-	// Saved tells the comparison that a rebuild replays from this state.
+	// Saved tells the comparison that a rebuild replays from this state. Recreated names the output
+	// topics that were deleted and created again, and so have none of the earlier results.
 	before.Saved, before.Recreated = rebuilding, s.Restore.Recreated
 	list := compare(s, from, before)
+	// declineConversions notes in before which steps --drop-state gives up, and reports whether it has
+	// found a further one.
 	for declineConversions(flagsFor(s, list), before, list) {
 		list = compare(s, from, before)
 	}

@@ -36,6 +36,7 @@ func (e Entries) Forward(
 ) error {
 	files := &forwardedFiles{plan: plan, keep: keep}
 	walk := e.Steps(ctx, s)
+	// If a lookup gets another key, the records in flight to it need the new key too.
 	inFlight := func(wanted func(record.Channel) bool, visit func(record.Record, bool) error) error {
 		return e.overtaken.walk(ctx, plan, wanted, visit)
 	}
@@ -61,12 +62,14 @@ func (e Entries) Forward(
 }
 
 // tryForward checks whether Forward would succeed. It runs Forward with a plan of its own, and
-// discards the files.
+// discards the files. No record is assigned to a subtask here, so a plan for one subtask is enough.
 func (e Entries) tryForward(ctx context.Context, s *settings.Settings, list []topology.Transition) error {
 	plan, err := inputs.StoredPlan(s, e.Offsets(), 1)
 	if err != nil {
 		return err
 	}
+	// Allow all features, as a real restore does, so that the trial has the same steps. The trial
+	// works on a copy of list, so that the caller's transitions stay as they are.
 	list = slices.Clone(list)
 	plan.ChooseFeatures(list, func(topology.StateFeature) bool { return true })
 	// Former rows wait for a topic that the pipeline no longer writes. No step of the plan processes

@@ -47,7 +47,8 @@ func (c Checkpoint) InFlightRecords(catalog *checkpoint.Catalog, list []topology
 	return InFlight{From: c, Files: slices.Clone(c.InFlight), Content: catalog.Content, Transitions: list}
 }
 
-// InFlightRecords returns the in-flight records of the savepoint.
+// InFlightRecords returns the in-flight records of the savepoint. Files is not a copy, so
+// InFlight.Check changes s.InFlight. The restore relies on that when it later copies those files.
 func (s Savepoint) InFlightRecords(list []topology.Transition) InFlight {
 	return InFlight{From: s, Files: s.InFlight, Content: s.Content, Transitions: list}
 }
@@ -79,6 +80,11 @@ func (s Savepoint) CheckGroups(g *topology.Graph, partitions topology.Partitions
 //
 // If records remain for which the plan has no place, Check returns a *failure.InFlightError, unless
 // the settings accept their loss.
+//
+// The order of the work matters. BackfillInFlight removes the destinations that a recomputation
+// replaces, and copies the channels, which the later calls change in place. PrepareForInFlight gives
+// the plan its star joins, on which its destinations depend. Only after detachStale has renamed the
+// misreading destinations can detachRereadable tell which records have no place.
 func (f InFlight) Check(ctx context.Context, s *settings.Settings, plan *topology.Plan) (Originals, error) {
 	before, err := topology.ParseBlueprint(f.From.Blueprint())
 	if err != nil {
@@ -95,7 +101,7 @@ func (f InFlight) Check(ctx context.Context, s *settings.Settings, plan *topolog
 	// Record in the plan the floors: the offsets below which a later edit must not read input
 	// again. After --seek, or --accept-loss for anything but in-flight records, the job may
 	// continue in a topic that was recreated or truncated, in which the stored offsets belong to
-	// other records.
+	// other records. rules is nil if the stored plan has no source that can be read again.
 	if rules != nil {
 		skips := slices.ContainsFunc(s.AcceptLoss, func(loss string) bool { return loss != failure.InFlight })
 		rules.KeepFloors(f.destinations(), f.From.Offsets(), skips || f.Moved)

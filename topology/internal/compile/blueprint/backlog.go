@@ -28,7 +28,9 @@ type Backlog struct {
 	Unread []string `json:"unread,omitempty"`
 	// Decoded, unless it is nil, names the only fields that a source is sure to have decoded.
 	Decoded []string `json:"decoded,omitzero"`
-	// Dated names the sources upstream that have time.from.
+	// Dated names the sources upstream that have time.from. If an edit adds a source to this list or
+	// removes one, the times of the waiting records cannot be sorted with those of new ones; see
+	// migrate/waiting/clocks.go.
 	Dated []string `json:"dated,omitempty"`
 }
 

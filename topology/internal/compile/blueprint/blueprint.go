@@ -47,11 +47,15 @@ type Blueprint struct {
 	Sinks     []SinkBlueprint     `json:"sinks"`
 	// Times has the type of each field that a source declares as a time, by SOURCE.FIELD.
 	Times map[string]string `json:"times,omitempty"`
-	// KeptTimestamps names the sources with time.timestamp: keep. Plan version 1 lacks it.
+	// KeptTimestamps names the sources with time.timestamp: keep, whose records keep their Kafka
+	// timestamps although they have event time. ShowedEventTime reads it to tell whether an edit
+	// changes the timestamps. Plan version 1 lacks it.
 	KeptTimestamps []string `json:"kept_timestamps,omitempty"`
 	// InMillis is true if the timestamps of a script keep only milliseconds, whatever their precision.
+	// The stored values and keys have that form, so topology.GraphFor makes the job go on cutting them.
 	InMillis bool `json:"in_millis,omitempty"`
-	// Reordered is true if the joins of a script run in another order than the written one.
+	// Reordered is true if the joins of a script run in another order than the written one. The
+	// state belongs to that order, which topology.GraphFor takes into account at a restart.
 	Reordered bool `json:"reordered,omitempty"`
 	// Backfill is set in a checkpoint that was taken during a backfill.
 	Backfill *backfill.Work `json:"backfill,omitempty"`
@@ -90,7 +94,8 @@ type Blueprint struct {
 	decodedKeys map[string]string
 	// conversions tells how the columns in the tables of sources were decoded.
 	conversions conversions
-	// pickers lists the expressions that read a column by a computed name.
+	// pickers lists the expressions that read a column by a computed name. They may read any
+	// column, so for such a key migrate/diff compares all steps upstream.
 	pickers []string
 	// lacking lists the columns that some stored rows lack.
 	lacking Lacking
@@ -115,6 +120,7 @@ type Blueprint struct {
 	// removed names the sources that are no longer in the pipeline, and whose offsets are stored.
 	removed []string
 	// loading names the sources with event time that have read only a part of their initial rows.
+	// A backfill that would add a lookup of such a source is refused.
 	loading []string
 	// timed tells, for each source with a stored position, whether it had event time.
 	timed map[string]bool
@@ -179,7 +185,8 @@ type OperatorBlueprint struct {
 	// keys.
 	PrimaryKey []string `json:"primary_key,omitempty"`
 	// Copied is true if the step has a sorted copy with the same description. In a pipeline with such
-	// a step, OnlySorted is true for the steps that read the copies.
+	// a step, OnlySorted is true for the steps that read the copies. Different changes wait in an
+	// original and in its copy, so a reader that an edit moves between them would miss or repeat some.
 	Copied     bool `json:"copied,omitempty"`
 	OnlySorted bool `json:"only_sorted,omitempty"`
 	// SameAs names an equal step that has stored the state for both, so that this one has none. Skips
@@ -259,6 +266,7 @@ func Of(g *dag.Graph) *Blueprint {
 			b.upsertTopics = dag.AppendNew(b.upsertTopics, s.Topic)
 		}
 	}
+	// clocksOf and backlogsOf read b, so they come after its operators are complete.
 	b.clocks = clocksOf(b, g)
 	b.kafkaTimes, b.KeptTimestamps = kafkaTimesOf(g), keptTimestampsOf(g)
 	b.views = g.Names.Places()
@@ -277,7 +285,8 @@ func ViewsOf(b *Blueprint) map[string]scriptnames.Place { return b.views }
 // false for a plan that was stored without upsert_topics.
 func DeclaresUpserts(b *Blueprint, topic string) bool { return slices.Contains(b.upsertTopics, topic) }
 
-// VerbsOf returns the verbs of the graph of b. A parsed blueprint has the built-in ones.
+// VerbsOf returns the verbs of the graph of b. For a parsed blueprint it returns nil, which stands
+// for the built-in verbs.
 func VerbsOf(b *Blueprint) *dag.Registry { return cmp.Or(b.graph, &dag.Graph{}).Verbs }
 
 // tableKey returns the key expression that a sink itself applies to a table. It returns "" if there
@@ -560,7 +569,7 @@ func (b *Blueprint) Operator(name string) *OperatorBlueprint {
 // StarOf returns the star in which a step of b has stored its state, or nil. b may be nil.
 func StarOf(b *Blueprint, step string) *star.Layout {
 	for i := 0; b != nil && i < len(b.Operators); i++ {
-		if l := b.Operators[i].Star; l.Index(step) >= 0 {
+		if l := b.Operators[i].Star; l.Index(step) >= 0 { // Index returns -1 if l is nil
 			return l
 		}
 	}

@@ -15,7 +15,8 @@ import (
 // rules for all kinds: a sink has at most one destination, and a topic is copied to at most one.
 
 // destination compiles the section of s that selects a destination, if it has one. valid is true if
-// the rest of the sink has compiled.
+// the rest of the sink has compiled. Otherwise the section is still checked, but without the types
+// of the sink's keys and fields.
 func (c *compilation) destination(path string, s written.SinkSpec, sink *dag.SinkNode, valid bool) {
 	// omits is true if the sink leaves out fields with the option omit, which not all kinds allow.
 	omits := slices.ContainsFunc(sink.Inputs, func(in dag.SinkInput) bool { return in.Omission != nil })
@@ -100,6 +101,7 @@ func (c *compilation) checkWritersOfDestinations() {
 		checker, checks := compiled.(kind.WriterChecker)
 		for i := range c.graph.Sinks {
 			if writer := &c.graph.Sinks[i]; checks && writer.Topic == reader.Topic {
+				// The pipeline has no errors so far, so the writer is valid.
 				checker.CheckWriter(c.destinationCompiler(), reader.Name, c.describeSink(writer, true))
 			}
 		}

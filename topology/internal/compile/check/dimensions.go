@@ -13,8 +13,8 @@ import (
 //
 // A new job takes the cheaper order only if aggregates read all such joins. That order gives the
 // last join another join key: a.code instead of b.city in the example. A sink that read the join
-// directly would depend on that key. If an edit then changed the key, there are sinks whose rows a
-// backfill could not correct.
+// directly would depend on that key. A later edit could change the key, and a backfill cannot
+// correct the rows of every kind of sink. shortcut.AreFreeToRecompute has the exact conditions.
 //
 // Example of dimensions_first:
 //

@@ -111,7 +111,8 @@ func (v *verbCompilation) checkSides(path string) {
 
 // completeSides finishes the node of a join. It sets the event time and the key of the results, and
 // adds the right side to the description of the state. It also tells the source tables of that side
-// whether the join waits for them (Awaited), and whether they are preloaded.
+// whether they are preloaded, and whether they are Awaited: each attempt reads such a table to its
+// end before the join takes records of the stream.
 //
 // two is what the verb has declared about its inputs. two.Preload tells whether the tables of the
 // right side must be preloaded, and is nil if the verb works either way.
@@ -122,13 +123,16 @@ func (v *verbCompilation) completeSides(path string) {
 		v.graph.Warnings = append(v.graph.Warnings, written.Fault{Path: path + "." + node.Verb, Message: text})
 	}
 	// An edit of the key or the columns of the right side must show as a change of the state too.
+	// Stored.Args is nil for a verb without keyed state.
 	node.KeyMeans += ", matched with " + node.Sides[verb.Right].KeyMeans()
 	if node.Stored.Args != nil {
 		node.Stored.Args[dag.SecondInputArg] = node.Sides[verb.Right].Shape.String()
 	}
 
-	// A lookup (AwaitsTable) preloads a table only so that its first rows do not wait for the
-	// watermark. That is needless if they never wait.
+	// A lookup of the current row (AwaitsTable) needs all initial rows of the table before it begins.
+	// A step that sorts the table would hold them until the watermark passes, and the lookup asks for
+	// preloading only to prevent that. If no step sorts them for the lookup (LoadsOnArrival), the
+	// setting is left to other joins.
 	onArrival := two.AwaitsTable && v.graph.LoadsOnArrival(node.Sides[verb.Right].From[0])
 	for _, name := range v.graph.Merged(node.Sides[verb.Right].From).Tables {
 		s := v.graph.Source(name)

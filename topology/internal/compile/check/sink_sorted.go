@@ -22,7 +22,9 @@ import (
 // encoded need no conversion. lower/sink_sorted.go lays the steps out.
 
 // encodeBeforeSorting marks each operator that only sorts for a sink, so that it holds encoded
-// records. The sink must be its only reader, and have no other input, no key and no topic_from.
+// records. The mark is Order.State.Encoded. The sink must be the operator's only reader, because
+// any other would need the rows. It must also have no other input, no key and no topic_from (Route),
+// because lower/sink_sorted.go plans only one input and one topic, and no change of the key.
 func encodeBeforeSorting(g *dag.Graph) {
 	for i := range g.Sinks {
 		k := &g.Sinks[i]
@@ -37,7 +39,7 @@ func encodeBeforeSorting(g *dag.Graph) {
 		o.Order = dag.OrderStage(stored, o.Order.Arrival)
 
 		// Checkpoints note how the waiting records are encoded, and where they go. A later edit may
-		// change or remove the sink.
+		// change or remove the sink. Omission.Written leaves out the fields that the sink omits.
 		values := keyed.ValuesOf(new(in.Omission.Written(in.Shape)))
 		o.Order.State.Encoded = fmt.Sprintf("%s as %s, key format %q", values, k.FormatName(), k.Encoding.KeyFormat)
 		o.Order.State.Destination, o.Order.State.DeliveredTable = dag.DescribeDestination(k)

@@ -112,7 +112,8 @@ func (c *compilation) format(path, name string) (f format.Format, ok bool) {
 }
 
 // sinkSchemas loads the schemas of a sink. If the values need a schema, all inputs must have the
-// same value type.
+// same value type. The sink must have compiled without faults so far, so that node.Inputs has an
+// element for each stream of node.From, and at least one.
 func (c *compilation) sinkSchemas(path string, node *dag.SinkNode) {
 	// keys and values have the type of each input, from which the schemas are derived
 	// (copied_types.go). static has the inferred types (types.go) on which all inputs agree. A
@@ -146,6 +147,7 @@ func sinkValueType(g *dag.Graph, in *dag.SinkInput, from []string) *schema.Type 
 
 // sinkKeyType returns the type of the keys that a sink gets from one stream. That is the type in
 // the source's schema for a copied key or field, and otherwise the type in which the key is stored.
+// A copied type loses Nullable, so that the key's schema is no union with null.
 func sinkKeyType(g *dag.Graph, in *dag.SinkInput, from []string) *schema.Type {
 	known, t := copiedTypesOf(g).keyType(from), in.Shape.Key.Type
 	if in.Key != nil {

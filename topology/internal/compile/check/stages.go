@@ -62,11 +62,13 @@ func (v *verbCompilation) addStages(o written.OperatorSpec) {
 // handleExpiredRows lets the stage Rows drop the rows that have expired in the verb, and sets
 // Out.Final. There are two ways to drop a row. NewForgettingRows tells no reader, so the readers
 // keep their copies. NewFinalRows sends a last change, so that they can free their state too.
-// Neither deletes the row from an output.
+// Neither deletes the row from an output. NewFinalRows is used whenever the results can become
+// final (Out.Final), even if NewForgettingRows was chosen first. That leaves NewForgettingRows to a
+// join whose rows expire, but which does not declare its results final.
 func handleExpiredRows(node *dag.OperatorNode) {
 	compiled := &node.Compiled
 	// A join with ByPair has one result row for each matching pair. It forgets pairs if its rows
-	// expire.
+	// expire. State.Pairs lets a later edit convert the stored results to other columns.
 	if two := compiled.TwoInputs; two != nil && two.ByPair && node.Rows != nil {
 		node.Rows.State.Pairs = true
 		if state, ok := compiled.State.(forgetter); ok && state.Forgets() {

@@ -35,6 +35,11 @@ type verbCompilation struct {
 // verb compiles the key and the verb of one operator into node, and reports whether that succeeded.
 // The key comes first, because the expressions of the verb see the new key. After the verb's
 // Compile, the checks run. Only a valid operator then gets its output shape and its stages.
+//
+// The order of the last calls matters. complete sets node.Out, and completeSides adjusts it for a
+// join. mergedKey then sets Compiled.KeyMeans for a merge, which says that the verb makes its own
+// keys. resultTypes and forgetKey read that field, and drop the type and the name of the old key.
+// addStages comes last, because the stages copy the finished shape.
 func (c *compilation) verb(path string, o written.OperatorSpec, node *dag.OperatorNode) bool {
 	given := o.AllArgs()
 	v := verbCompilation{compilation: c, node: node, definition: c.chooseVerb(path, given)}
@@ -245,8 +250,9 @@ func (v *verbCompilation) describe() string {
 
 	does := args.Describe(v.node.Verb, shown)
 	for _, p := range v.node.Programs() {
-		// Leave out guards. An error of a SQL expression counts only for a row that meets its
-		// guard, and is otherwise ignored; see dag/excused.go.
+		// An error of a SQL expression counts only for a row that meets its guard, and is otherwise
+		// ignored; see dag/excused.go. Leave the guards out, so that an edit of only a guard does
+		// not change the description.
 		if p != nil && p != p.Unguarded() {
 			does = strings.ReplaceAll(does, p.Written(), p.Source())
 		}

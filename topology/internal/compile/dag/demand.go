@@ -63,7 +63,7 @@ type Demand struct {
 // Complete derives the facts that depend on the readers of each stream. Call it after the last node
 // has been added.
 func (g *Graph) Complete() {
-	g.spreadOrderSettings()
+	g.spreadOrderSettings() // sets Pace.Fixed, which addReader needs for Demand.Order
 	// Start with the needs of the sinks, and then visit each operator before its inputs.
 	for _, sink := range g.Sinks {
 		for _, name := range sink.From {

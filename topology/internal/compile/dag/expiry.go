@@ -87,12 +87,14 @@ func (g *Graph) addSortingStages() {
 	for i := range g.Operators {
 		o := &g.Operators[i]
 		c := &o.Compiled
-		// With InOrder, the verb leaves sorting to the stage. An aggregate that emits only at
-		// checkpoints (EmitsAtBarriers) gets no stage: its results depend on when those are taken.
+		// With InOrder, the verb leaves sorting to the stage. An aggregate whose TTL goes by the times
+		// of records has InOrderWithExpiry instead, and one with event time has the stage already. An
+		// aggregate that emits only at checkpoints (EmitsAtBarriers) gets no stage: its results depend
+		// on when those are taken.
 		if o.Demand.Sorted && o.Order == nil && o.Op == Aggregate && c.Time == verb.InOrder && !c.EmitsAtBarriers {
 			in := o.In
-			in.By = o.Out.By
-			o.Order = OrderStage(in, true)
+			in.By = o.Out.By               // the stage comes after the key change
+			o.Order = OrderStage(in, true) // live records pass on arrival
 		}
 	}
 }

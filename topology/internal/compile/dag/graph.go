@@ -75,7 +75,8 @@ type Graph struct {
 	// Catalog provides the schemas of formats such as Avro. It is nil if the graph was compiled
 	// without schemas.
 	Catalog *serde.Catalog
-	// LacksSecrets is true if Spec.SkipSecrets has left a secret unread.
+	// LacksSecrets is true if Spec.SkipSecrets has left a secret unread. Such a graph can be planned
+	// and compared, but its steps refuse to be built.
 	LacksSecrets bool
 	// ExpressionPaths has the path of every expression in the pipeline file.
 	ExpressionPaths []string
@@ -98,7 +99,8 @@ type Graph struct {
 	Reordered []*Graph
 	JoinOrder string
 	// Among the graphs of Reordered, Preferred is true in the one that a new job runs. MovesOn is
-	// true in each that moves a join with an ON clause.
+	// true in each that moves a join with an ON clause. A job may run such a graph only if its stored
+	// plan is already reordered; see topology.GraphFor.
 	Preferred, MovesOn bool
 	// InKeyOrder is an alternative graph whose lookups keep the order of each Kafka key, or nil;
 	// see check/key_order.go. In that graph, OrderedLookups names the lookups that differ, and
@@ -341,7 +343,8 @@ type KeyChange struct {
 	Program *expression.Program
 	// Carry is nil unless the former key becomes a column.
 	Carry *KeyCarry
-	// Deletes is true if tombstones are meant to delete rows of a destination.
+	// Deletes is true if tombstones are meant to delete rows of a destination. The step then counts
+	// each tombstone that it drops in a notice, because the destination misses that delete.
 	Deletes bool
 	// Tagging attaches what last_row needs to pick the latest row; see check/dates.go.
 	Tagging latest.Tagging

@@ -31,14 +31,22 @@ type Lineage struct {
 	Tables []string
 	// Sources names the sources whose due times the records have. That excludes the table of a lookup.
 	Sources []string
-	// Joined is true downstream of a join other than a lookup.
+	// Joined is true downstream of a join other than a lookup. Such a record has the Kafka timestamp
+	// of only one of its two input records, so a TTL raises that time to at least the event time.
 	Joined bool
-	// Computed is true if an operator has replaced the values of those sources. Edited is also true
-	// if one has changed single fields. Rekeyed is true downstream of a key change.
+	// Computed is true if an operator has replaced the values of those sources. A sink then no
+	// longer copies them, so their decoders are not given its schema (check/copies.go).
+	// Edited is also true if an operator has changed single fields. The fields that the sources
+	// declare then do not tell which fields the records have.
+	// Rekeyed is true downstream of a key change. It is to keys what Computed is to values, and it
+	// also means that the records of one key may come from several partitions, in no fixed order.
 	Computed, Edited, Rekeyed bool
-	// Tolerant is true if some records have an on_error policy other than "fail".
+	// Tolerant is true if some records have an on_error policy other than "fail". That rules out a
+	// combiner whose merge may fail, because one record of a partial result cannot be dropped.
 	Tolerant bool
 	// DeadLetters and LateLetters are true if on_error or on_late writes some records to a topic.
+	// Those records must be whole, so the optimizer does not prune the input of an operator that may
+	// reject them; see WritesRejected.
 	DeadLetters, LateLetters bool
 	// Superseding is true if a record may replace the previous one of its key, although it has an
 	// earlier time. Sorting such records by time could put a stale one last.
@@ -47,6 +55,7 @@ type Lineage struct {
 	FinalTTL int64
 	// Calm is the time in milliseconds after a row's last change in which no TTL can make it final.
 	// Within that time, a join can match the row without waiting to learn whether it has expired.
+	// 0 promises nothing, and so is always safe.
 	Calm int64
 	// KeyParts has the types of the parts of the key. It is nil if their number is unknown.
 	KeyParts []*scalar.Type

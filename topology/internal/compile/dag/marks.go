@@ -17,7 +17,8 @@ import (
 // Marks are the decisions of package rewrite for one step. A rule removes no step, because a checkpoint
 // may have state or in-flight records for it.
 type Marks struct {
-	// Presorted is true if the input of a step that sorts arrives in order.
+	// Presorted is true if the input of a step that sorts arrives in order. Records may then bypass
+	// the queue in which the step holds them until the watermark.
 	Presorted bool
 	// LendsStamps is true if no reader keeps a stamp beyond its batch, so the step may reuse that
 	// memory.
@@ -30,8 +31,9 @@ type Marks struct {
 	// IfAligned limits Keep to runs with aligned checkpoints. An unaligned checkpoint would store
 	// the pruned records in flight, and an edit that reads a dropped column could not use them.
 	IfAligned bool
-	// Stored lists, for each input, the only columns that the stored records are sure to have. The
-	// list and its elements are nil for all columns.
+	// Stored lists, for each input, the only columns that the stored records are sure to have. Unlike
+	// Keep, it drops nothing. Checkpoints keep the list, so that an edit which needs another column
+	// can be refused. The list and its elements are nil for all columns.
 	Stored [][]string
 }
 

@@ -89,7 +89,7 @@ type OperatorContext struct {
 	// nil.
 	Early func(r *record.Record, eventTime int64)
 	// DeadLetters reports whether a record of a source becomes a dead letter if a function fails on
-	// it.
+	// it. A verb that may blame a good record asks first, because only a dead letter can be recovered.
 	DeadLetters func(source int32) bool
 	// Merges lets the verb leave out all but the last result of each key between two barriers. For
 	// the stage Sequence, which keeps the times of each key's rows ascending, it means that a step
@@ -107,9 +107,11 @@ type OperatorContext struct {
 	// nil.
 	KeyRetries *keyretry.Monitor
 	Failing    *failing.Rows
-	// Aligned promises that no barrier of the attempt overtakes records.
+	// Aligned promises that no barrier of the attempt overtakes records. Checkpoints then store no
+	// in-flight records, so steps may leave out the columns that only a later edit could need.
 	Aligned bool
-	// Remote is true if the subtask sends records to other instances.
+	// Remote is true if the subtask sends records to other instances. Pruning their columns first
+	// then saves network traffic; see marks.go.
 	Remote bool
 	// Scans lets steps share one scan of a JSON value. It may be nil, and is not public API.
 	Scans *scanshare.Table

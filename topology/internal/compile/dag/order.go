@@ -195,7 +195,9 @@ func (o *OperatorNode) choosePace(inputsWaited, inOrder bool) {
 		return
 	}
 
-	// After the stage Sequence, the changes of each key ascend in time, so a reader can sort them.
+	// An immediate operator with order: on_demand has the stage Sequence after its verb; see
+	// chooseStages. After that stage, the changes of each key ascend in time, so a reader can sort
+	// them, and the stage Rows need not.
 	p.ImmediateRows = !p.Waited && (!inOrder || o.Sequence != nil)
 	p.Waited = !p.ImmediateRows
 }
@@ -211,7 +213,7 @@ func (o *OperatorNode) chooseStages() {
 
 	if o.Pace.Immediate {
 		results := o.Out
-		results.Table = false
+		results.Table = false // they become a table only in the stage Rows, which comes later
 		o.Sequence = SequenceStage(results)
 	}
 }

@@ -120,6 +120,7 @@ func (list Shortcuts) Bypass(operator string) bool {
 // StarOf returns the shortcut with Star to which a step belongs, or nil.
 func (list Shortcuts) StarOf(step string) *Shortcut {
 	for _, s := range list {
+		// Index returns -1 for a nil Star.
 		if s.Star.Index(step) >= 0 || slices.Contains(s.Between, step) {
 			return s
 		}
@@ -149,6 +150,7 @@ func (list Shortcuts) Skipping(join string, side int, build Builder) Builder {
 			return nil, err
 		}
 
+		// Each test goes in front of those added so far, so they run in the order of the list.
 		for _, s := range slices.Backward(list) {
 			// A shortcut that is Off still tests the rows of a table; see OfTable. validateBefore
 			// only puts one operator in front of another, which here is the test.

@@ -29,8 +29,9 @@ type StageNode struct {
 	Suffix, Does string
 	// Arrival is true for a stage Order that does not sort.
 	Arrival bool
-	Role    Role
-	State   *stage.State
+	// Role tells which of the four stages this is, such as RoleOrder.
+	Role  Role
+	State *stage.State
 	// In is the shape of the records that the stage receives.
 	In    format.Shape
 	Build func(*verb.Context) (Operator, error)
@@ -89,6 +90,8 @@ func (s *StageNode) Operator(ctx OperatorContext) (Operator, error) {
 	c.Timed = s.In.Timed
 
 	o, err := s.Build(c)
+	// Attach, Borrow and Assemble do nothing unless o is the operator of a stage Rows, so they may run
+	// before err is checked. Dates may be nil.
 	s.Dates.Attach(o)
 	// With Borrowed, the verb before this stage is a top, whose state has the same rows. The stage
 	// then uses those and stores no second copy; see ranked.go.

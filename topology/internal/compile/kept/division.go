@@ -25,7 +25,8 @@ type Division struct {
 	// Owners are the sources and operators whose steps restore the former state.
 	Owners []string
 	// KeepsRekeying is true if Owners has an operator only because it gives a table the key by
-	// which a kept join reads it; see rekeysForKeptReaders.
+	// which a kept join reads it; see rekeysForKeptReaders. Such a rebuild needs a running job that
+	// reports at least the version repair.SharedLookupVersion.
 	KeepsRekeying bool
 }
 

@@ -31,8 +31,11 @@ func (d Division) shared(b *blueprint.Blueprint, topic string) []string {
 }
 
 // SharedTotals returns why the rows of a kept topic could disagree with the replayed state, or "".
-// If two queries read one view with totals, the replay may give that view other totals. It also
-// returns a reason if any step of b has state and feeds no sink.
+// If two queries read one view with totals, the replay may give that view other totals.
+//
+// It also returns a reason if any step of b has state and feeds no sink. Divide assigns such a step
+// to no query. The step would take its state from the replay, while the steps that feed it may
+// restore their former state.
 func (d Division) SharedTotals(b *blueprint.Blueprint, topic string) string {
 	g := blueprint.GraphOf(b)
 	for _, o := range causesOf(g, topic) {

@@ -75,7 +75,8 @@ func NeedsOnlyRows(now *blueprint.Blueprint, source string, list []migrate.Trans
 		if !followsFromRows(o, work) || !feedsSink(now, o.Name) {
 			return false
 		}
-		// The readers of o are checked in turn only if its result is a table too.
+		// The readers of o are checked in turn only if its result is a table too. The results of a
+		// lookup, for example, are caused by the records of its stream, not by the stored rows.
 		scanned[o.Name] = o.Out.Table
 	}
 	return fillsSinks(g, scanned, work)

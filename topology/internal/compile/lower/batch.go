@@ -32,7 +32,7 @@ func (p *planner) mergeVerb(o *dag.OperatorNode) {
 	// keys is not held back, because the left rows would be joined without it until the barrier.
 	st, isDimension := &p.plan.Steps[len(p.plan.Steps)-1], netting.Dimensions(p.graph)[o.Name]
 	st.New = dag.Configure(st.New, func(s *dag.StepSetup) { s.IsDimension = isDimension })
-	physical.AllowMerging(st, nil)
+	physical.AllowMerging(st, nil) // the verb merges by itself, and needs no operator behind it
 }
 
 // keepCausesApart forbids merging before each step whose sources differ in on_error. A failing row
@@ -61,6 +61,8 @@ func (p *planner) prepareSequence() {
 	plan, i := p.plan, len(p.plan.Steps)-1
 	build := plan.Steps[i].New
 	plan.Steps[i].New = func(ctx dag.OperatorContext) (dag.Operator, error) {
+		// Whether steps merge is decided for each attempt. It depends on Aligned, the promise that no
+		// barrier of the attempt overtakes records.
 		ctx.Merges = physical.HandlesMerged(plan, i, ctx.Aligned)
 		return build(ctx)
 	}

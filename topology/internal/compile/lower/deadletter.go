@@ -108,7 +108,7 @@ func (p *planner) deadLetters() {
 
 // rejections lists the policies by source. Element 0 is for results that no single record has
 // caused (physical.NoSource, which is -1), and element i+1 is for source i. route gives the way to
-// a dead-letter topic. If there is no way, the policy is to fail.
+// a dead-letter topic. If there is no way, the element stays zero, whose policy is dag.Fail.
 func (p *planner) rejections(
 	policies map[int32]dag.ErrorPolicy, route func(topic string) []physical.Target,
 ) []physical.Rejection {
@@ -186,7 +186,8 @@ func (d *deadLetterRoutes) ofStep(r rejecting, policies map[int32]dag.ErrorPolic
 	return list
 }
 
-// edge returns the edge that leads from a chain to a dead-letter topic.
+// edge returns the edge that leads from a chain to a dead-letter topic. The first edge to a topic
+// also adds its output, marked as one for dead letters.
 func (d *deadLetterRoutes) edge(from int, topic string) physical.Target {
 	p, key := d.planner, deadLetterKey{from, topic}
 	if d.chain < 0 {

@@ -64,7 +64,8 @@ func NewPlan(
 }
 
 // layOut adds the sources, chains, steps, edges and outputs to the plan. The passes after the sinks
-// need the steps of the whole pipeline.
+// need the steps of the whole pipeline. formerOutputs adds the topics of removed sinks, which can
+// refuse records too, so it precedes deadLetters. Both add outputs, so they precede markNettedOutputs.
 func (p *planner) layOut() {
 	// A basic plan must keep the steps of its release, which had no netting.
 	if p.full {
@@ -328,7 +329,7 @@ func (p *planner) operator(o *dag.OperatorNode) {
 	// (Edits), or makes a table under the keys of those rows.
 	perRow := o.Compiled.Async || o.Compiled.Traits.StoresResults
 	if perRow && o.In.Table && (len(o.Edits()) > 0 || o.Compiled.MakesTable && o.Key == nil) {
-		in[0] = p.entrance(o, in[0])
+		in[0] = p.entrance(o, in[0]) // only the verb merge may read several tables
 	}
 	route := unrouted
 	if o.ByKey() {
@@ -336,6 +337,7 @@ func (p *planner) operator(o *dag.OperatorNode) {
 	}
 	// State needs its records in the subtask of their key. An asynchronous verb must begin a chain.
 	all := p.gather(o.Name, in, route, o.Compiled.Async)
+	// The stage Order gets the records first, so it validates their JSON in place of the verb.
 	if o.Order != nil {
 		all, verbValidation = p.stage(o.Name, o.Order, all, verbValidation, o.NeedsStamps()), dag.ValidateNone
 	}

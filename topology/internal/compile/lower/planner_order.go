@@ -23,6 +23,7 @@ import (
 // may have found that o, a top-N, need not run. It is then bypassed; see shortcuts.go.
 func (p *planner) operatorAndCopy(o *dag.OperatorNode) {
 	add := func(node *dag.OperatorNode) {
+		// While the node is planned, it reads the sorted copies of these inputs, not the originals.
 		p.sortedInputs = node.SortedInputs()
 		if p.plan.Shortcuts().Bypass(node.Name) {
 			p.bypass(node)
@@ -38,7 +39,9 @@ func (p *planner) operatorAndCopy(o *dag.OperatorNode) {
 // withCopy plans a source or an operator, and its sorted copy if it has one. A record that fails in
 // both should be reported once, so the copy drops it silently, and only the original reports it. The
 // flag leftToCopy marks the steps of the copy that do so. From the first step at which the two may
-// fail on different records, the copy reports its own.
+// fail on different records, the copy reports its own. They may differ from the start
+// (CopyHasOtherRows) if an operator upstream has state and is copied too, because its intermediate
+// rows depend on the order of its input.
 func (p *planner) withCopy(owner string, addOriginal, addCopy func()) {
 	addOriginal()
 	if !p.graph.Stream(owner).Pace.Copied {

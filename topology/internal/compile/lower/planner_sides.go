@@ -20,7 +20,7 @@ import (
 func (p *planner) twoInputs(o *dag.OperatorNode) {
 	out := p.meet(o, nil)
 	// In a foreign-key join, the stage Merge unites the results for a row's old and new foreign
-	// key.
+	// key. With event time (Out.Timed), its results need stamps.
 	if o.Merge != nil {
 		out = p.stage(o.Name, o.Merge, out, dag.ValidateNone, o.Out.Timed)
 	}
@@ -59,11 +59,14 @@ func (p *planner) meet(o *dag.OperatorNode, left *stream) *stream {
 			st.Takes += " as a table"
 		}
 	}
+	// With false, a single input that is in the right subtasks already stays in its chain.
 	all := *p.gather(o.Name, inputs, mainRoute, false)
 	// The verb itself converts the records that it rejects to a readable form. The shape therefore
 	// has no format, so that deadletter.go adds no step for that.
 	all.shape = format.Shape{Timed: o.In.Timed}
 	out := p.append(&all, st)
+	// append has added the step's entry to p.rejects. describeVerb notes there whether the verb also
+	// rejects late records. made tells later steps that the values no longer come from a topic.
 	p.rejects[len(p.rejects)-1].describeVerb(o)
 	out.shape, out.made = o.Out, true
 	// The results of these joins do not have the join key, so they may belong to other subtasks.

@@ -63,9 +63,9 @@ func (p *planner) write(name string, k *dag.SinkNode, in *dag.SinkInput, s *stre
 // endAt gives encoded records to the output of a topic, and returns the index of that output. The
 // records must be in the subtasks that write their partitions already.
 func (p *planner) endAt(sink, topic string, s *stream) int {
-	output := p.output(sink, topic, false)
+	output := p.output(sink, topic, false) // false: no dead-letter topic
 	p.connect(s, physical.Target{Kind: physical.ToOutput, Index: output})
-	p.refusable(sink, output, s)
+	p.refusable(sink, output, s) // notes which on_error applies if the topic refuses a record
 	return output
 }
 

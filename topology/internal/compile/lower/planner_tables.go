@@ -32,6 +32,8 @@ func (p *planner) tagInput(o *dag.OperatorNode, i int, s *stream) *stream {
 		Name: o.Name + ".key." + o.From[i], Role: dag.RoleInput, Does: does,
 		New: func(ctx dag.OperatorContext) (dag.Operator, error) { return step.NewEach(build(), ctx.Reject), nil },
 	})
+	// The step turns changes into plain rows and tombstones. Their new keys may belong to other
+	// subtasks.
 	out.shape.Table, out.route = false, unrouted
 	return out
 }

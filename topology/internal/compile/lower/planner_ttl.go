@@ -50,11 +50,14 @@ func (p *planner) paceSteps() {
 
 // demand is what some steps need of those before them.
 type demand struct {
-	// ttl is the shortest TTL of those steps in milliseconds, or 0.
+	// ttl is the shortest TTL of those steps in milliseconds, or 0. It makes the flexible steps before
+	// them sort a backlog.
 	ttl int64
-	// strict is true if a record can be too late for one of them, as for a window.
+	// strict is true if a record can be too late for one of them, as for a window. The steps before
+	// them then do not get pace.Step.Settles, and so may not emit records ahead of the watermark.
 	strict bool
-	// loads is true if a lookup waits until its table has caught up.
+	// loads is true if a lookup waits until its table has caught up. It becomes pace.Step.Loads in the
+	// flexible steps that feed that table.
 	loads bool
 }
 
@@ -135,11 +138,14 @@ func (p *planner) flexiblePace(st *physical.Step, o *dag.OperatorNode, d demand)
 	// while a TTL applies to o or to a step downstream.
 	finalizes := p.graph.TTLOf(o) > 0 && (o.Compiled.MakesFinal || o.Compiled.MakesTable) ||
 		d.ttl > 0 && o.Lineage.FinalTTL > 0
-	// calm has, for each side, the time after a change in which a row cannot become final.
+	// calm has, for each side, the time after a change in which a row cannot become final. Within
+	// that time, a join need not make a record wait to learn whether the row is final.
 	var calm [2]int64
 	for side, streams := range o.InputsBySide() {
 		calm[side] = p.graph.Merged(streams).Calm
 	}
+	// Joined is true downstream of a join. A joined record has the Kafka timestamp of only one of its
+	// two inputs, so the step raises that timestamp to at least the event time.
 	return pace.Step{
 		Calm: calm, Loads: d.loads, TTL: d.ttl, Order: needs.Order, Settles: !d.strict,
 		Sorts:     d.ttl > 0 && st.Role == p.graph.SortingRole(o),

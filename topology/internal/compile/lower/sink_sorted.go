@@ -32,11 +32,14 @@ func sortsEncoded(o *dag.OperatorNode) bool { return o.Order != nil && o.Order.S
 
 // sortedSink plans a sink together with the operator that sorts for it. The records are encoded
 // before they wait. Each added step is recorded as belonging to p.owner, so that field is set to the
-// operator for the three steps above, and then back to the sink.
+// operator for the three steps above, and then back to the sink. Likewise, p.sortedInputs makes
+// p.inputs choose the sorted copies of the operator's inputs, where those exist (planner_order.go).
 func (p *planner) sortedSink(k *dag.SinkNode, o *dag.OperatorNode) {
 	sink := p.owner
 	p.owner, p.sortedInputs = o.Owner(), o.SortedInputs()
 	s := p.append(p.inputs(o)[0], p.wrapStep(o.Name+stepname.Encode, k))
+	// The values are now wrapped records. A step has made them, and it no longer matters which
+	// fields the source has decoded (partial).
 	s.shape, s.made, s.partial = o.Order.In, true, ""
 	s = p.stage(o.Name, o.Order, p.move(o.Name, s, mainRoute), dag.ValidateNone, o.NeedsStamps())
 	s = p.append(s, physical.Step{Name: o.Name, Role: dag.RoleVerb, Does: o.Does, EventTime: true, New: newUnwrapper})
@@ -45,6 +48,8 @@ func (p *planner) sortedSink(k *dag.SinkNode, o *dag.OperatorNode) {
 	if k.Encoding.NetChanges {
 		s = p.net(k.Name, k, s)
 	}
+	// If the sink chooses other key groups, a record may now be in the wrong subtask. Forgetting the
+	// route makes p.move add an exchange.
 	if a := k.Inputs[0].Attributes; a != nil && a.Repartitions() {
 		s.route = unrouted
 	}
@@ -60,6 +65,7 @@ func (p *planner) formerOutputs() {
 		policies[physical.NoSource] = stricter(policies, physical.NoSource, source.OnError)
 	}
 
+	// endAt takes the partition count of each topic from p.written.
 	maps.Copy(p.written, p.plan.FormerOutputs())
 	for _, topic := range slices.Sorted(maps.Keys(p.plan.FormerOutputs())) {
 		name := "former output " + topic

@@ -46,7 +46,7 @@ func (p *planner) routedSink(k *dag.SinkNode) {
 		// Even an Unfit topic gets an output. An attempt sets up its transactions with the list of
 		// outputs before a restore tells it the stored number of key groups, so the list must not
 		// depend on that number.
-		p.output(k.Name+"/"+topic, topic, false)
+		p.output(k.Name+"/"+topic, topic, false) // not a dead-letter topic
 		if n := p.written[topic]; n > 0 && p.layout.groups%n == 0 {
 			o.Topics = append(o.Topics, topic)
 		} else {
@@ -64,7 +64,8 @@ func (p *planner) routedSink(k *dag.SinkNode) {
 		if in.Attributes != nil {
 			s = p.attributes(name, in.Attributes, s)
 		}
-		// The number of a record's topic is in its field Side, which SelectSide tests.
+		// The number of a record's topic is in its field Side, which SelectSide tests. It fits a
+		// byte, because a sink has at most topicroute.MaxTopics.
 		for side, topic := range o.Topics {
 			st := physical.Step{
 				Name: name + ".to." + topic, Role: dag.RoleTopic, Does: "take the records for " + topic,
@@ -102,6 +103,6 @@ func (p *planner) chooseTopic(k *dag.SinkNode, from string, in *dag.SinkInput, s
 		does += ", keys as " + f
 	}
 	s = p.append(s, physical.Step{Name: "sink." + name + ".topic", Role: dag.RoleTopic, Does: does, New: build})
-	s.shape.Table = false
+	s.shape.Table = false // the step has turned the changes into rows and tombstones
 	return s
 }

@@ -39,11 +39,14 @@ func (p *planner) star(l *star.Layout) {
 	}
 
 	last := p.graph.Operator(l.Last())
+	// l.Versions tells home the new row of the fact, and which answers that row must wait for.
 	pieces = append(pieces, p.append(fact, factStep(last.Name+".fact", "send the new row", l.Versions)))
+	// mainRoute brings each piece to the subtask of its key, which is the key of the fact's row. The
+	// last argument, ownChain, matters only for a single stream.
 	home := *p.gather(last.Name+stepname.Rows, pieces, mainRoute, false)
 	home.shape = last.Out
 	p.streams[last.Name] = p.results(last, &home)
-	p.markStar(func(s *dag.StepSetup) { s.Star = l })
+	p.markStar(func(s *dag.StepSetup) { s.Star = l }) // the newest step is home, which p.results has added
 }
 
 // fact adds the step through which the left table of the first join enters the star. A backfill
@@ -73,8 +76,10 @@ func (p *planner) dimension(l *star.Layout, i int, fact *stream) *stream {
 		Name: o.Name + ".left", Role: dag.RoleSide, Does: "key " + left.Key.String() + " as the left input",
 		New: p.setUp(withoutRejects(o.BuildSide(verb.Left, left.From[0])), dag.ValidateNone, &left.Shape),
 	})
+	// The questions now have the foreign key as their key, and so are no longer in its subtask.
 	questions.route = unrouted
 
+	// meet adds the step of the right side, the exchange, and last the verb, which markStar marks.
 	answers := p.meet(o, questions)
 	p.markStar(func(s *dag.StepSetup) { s.Answer = l.Answers(i) })
 	return answers

@@ -19,6 +19,9 @@ import (
 // A source qualifies only if it stores a table (Rows), and an operator only if its results are a
 // table whose state does not expire. Neither may sort by time. The aggregates that Batched has
 // chosen always qualify.
+//
+// Expiry rules merging out because the moment at which a key expires depends on the times of its
+// changes. Sorting does because a change that waits for the barrier falls out of the order of time.
 func (s Sinks) Mergeable(g *dag.Graph, taken dag.Shortcuts) map[string]bool {
 	if g.Explanation.RulesOff {
 		return nil
@@ -143,7 +146,8 @@ func readsOnlyCurrentRows(g *dag.Graph, o *dag.OperatorNode) bool {
 // common, because a source has event time for all its readers as soon as one of them is a window.
 //
 // In either case, o must make a table whose state does not expire, and the rows of its input must
-// not become final (In.Final).
+// not become final (In.Final). A final row stays in the results, and a later row with its key is a
+// new one, so the last change of a key cannot stand for both.
 func takesMergedChanges(g *dag.Graph, o *dag.OperatorNode) bool {
 	if !o.In.Timed && !o.Out.Timed {
 		return readsOnlyCurrentRows(g, o) && !o.In.Final

@@ -28,7 +28,8 @@ import (
 
 // flow tells how the records of a stream relate to those of the input partitions.
 type flow struct {
-	// topics are the inputs of the job that cause the records.
+	// topics are the inputs of the job that cause the records. If two inputs of an operator share
+	// one, a record can arrive twice.
 	topics []string
 	// several is true if one input record can cause several records.
 	several bool
@@ -38,14 +39,18 @@ type flow struct {
 	// onArrival is true downstream of an operator with the option order: arrival. The records that
 	// one input record causes may have different times there.
 	onArrival bool
-	// rows is true if each record replaces the previous one of its key.
+	// rows is true if each record replaces the previous one of its key. Decide ignores the field
+	// transient otherwise, because net changes would drop records that nothing replaces.
 	rows bool
 	// transient is true if a record can reflect a part of an input record, or lack an earlier one.
 	transient bool
 	// merged is true if only a table that sorts by event time keeps the records from being transient.
+	// That can fail after a quiet period, so MergedByTime lists such streams.
 	merged bool
 	// copied is true if the stream is a mere copy of source tables: each row stems from one row of
 	// such a table, and no two rows stem from the same one. Filters and maps keep that property.
+	// A union of such streams has no transient rows, and keeping their latest rows under a new key
+	// causes only gaps. The field is unrelated to a sorted copy (Pace.Copied).
 	copied bool
 	// gaps is true if a key can lack its row for a moment, even if transient is false.
 	gaps bool
@@ -59,6 +64,7 @@ func flowsOf(g *dag.Graph) map[string]flow {
 	for i := range g.Sources {
 		if s := &g.Sources[i]; s.File == nil {
 			topics := []string{cmp.Or(s.Topic, s.TopicPattern)}
+			// The stage Rows of a table needs each record in the subtask of its key, hence exchanged.
 			isTable := s.Rows != nil
 			flows[s.Name] = flow{topics: topics, exchanged: isTable, rows: isTable, copied: isTable && !g.NetsCopies}
 		}
@@ -104,6 +110,7 @@ func (o *operator) addInput(f flow) {
 	in.gaps = in.gaps || f.gaps
 	// The union is a copy only if all inputs are, and no source row arrives twice.
 	in.copied = in.copied && f.copied && !o.rejoins
+	// Several inputs can have different rows under one key, which do not replace each other.
 	in.rows = f.rows && len(o.Inputs()) == 1
 }
 

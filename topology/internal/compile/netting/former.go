@@ -41,6 +41,7 @@ func KeepFormerRows(g *dag.Graph, taken dag.Shortcuts) map[string]bool {
 		// keeps former results itself, and not on the way to a database.
 		mayWait := !urgent[o.Name] && !expiring[o.Name] && takesLateChanges(g, o)
 		keep[o.Name] = mayWait && o.PassesTable() && o.Key == nil && !ordered[o.Name]
+		// RunsAs names the equal operator, if any, that computes the results of o.
 		for _, input := range append([]string{taken.RunsAs(o.Name)}, o.Inputs()...) {
 			urgent[input] = urgent[input] || !mayWait
 		}

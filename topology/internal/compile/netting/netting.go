@@ -114,6 +114,8 @@ func Topics(g *dag.Graph) (topics []string) {
 func Decide(g *dag.Graph) Sinks {
 	s := Sinks{ByDefault: map[string]bool{}, WithGaps: map[string]bool{}, Obstacles: map[string]Obstacle{}}
 	flows := flowsOf(g)
+	// A flow (flow.go) has rows set if each record replaces the previous one of its key. Only then can
+	// the last record of a key stand for the earlier ones.
 	hasTransientRows := func(stream string) bool { return flows[stream].rows && flows[stream].transient }
 	hasGaps := func(stream string) bool { return flows[stream].gaps }
 

@@ -64,9 +64,11 @@ func (p *Plan) setScan(table string) error {
 	}
 
 	o := p.keyRules.Graph.Operator(st.Owner.Name)
-	// Scan.Recomputed marks a table that the backfill itself fills again. That requires that the
-	// backfill computes its operator again (Computes), and that this operator either builds a table
-	// or has no state. A lookup does neither: it has state, but makes no table of its own.
+	// Scan.Recomputed marks a table that starts empty, and that the backfill itself fills again. Such
+	// a table emits no changes of a key until its own scan has sent the key's latest row. The mark
+	// requires that the backfill computes the table's operator again (Computes), and that this
+	// operator either builds a table or has no state. A lookup does neither: it has state, but makes
+	// no table of its own.
 	recomputed := p.Backfill.Computes(st.Owner.Name) && (o.Compiled.MakesTable || !o.Keyed)
 	st.Backfill = &backfill.Scan{Recomputed: recomputed, Routes: routes}
 	return nil

@@ -57,7 +57,8 @@ const TopicPrefix = "topic "
 const UnreadMark = " unread"
 
 // UnsortedMark ends Step.Takes of a step whose changes must not be sorted by time, because they
-// were made in their order of arrival. Such a step also accepts changes without the mark.
+// were made in their order of arrival. The mark keeps a restore from giving them to a step that
+// sorts. The reverse is harmless, so a step with the mark also accepts changes stored without it.
 const UnsortedMark = " in arrival order"
 
 // Fits reports whether in-flight records that were stored under one destination name (was) can go
@@ -140,7 +141,8 @@ func (p *Plan) Destination(name string) (d Destination, ok bool) {
 }
 
 // writes returns a chain that hands records to an output, or -1 if none does. It prefers one in
-// which an edge leads directly to the output.
+// which an edge leads directly to the output. A step that writes the same output may be in chain 0,
+// for which Destination would refuse the records.
 func (p *Plan) writes(t Target) int {
 	for _, e := range p.Edges {
 		if slices.Contains(e.Out, t) {

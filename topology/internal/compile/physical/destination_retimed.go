@@ -24,8 +24,8 @@ import (
 const TimedMark = " with event time"
 
 // RetimedPrefix precedes a stored name if its step may have gained or lost event time since. The
-// step may then take other columns too. Those depend on whether it can buffer the rows of a stream,
-// which only a step with event time does.
+// step may then take other columns too: only a step with event time buffers the rows of a stream,
+// and the optimizer drops unread columns from buffered rows (rewrite/prune.go).
 const RetimedPrefix = "retimed "
 
 // retimedDestination finds the step for a name with RetimedPrefix. That step must have gained or
@@ -33,6 +33,7 @@ const RetimedPrefix = "retimed "
 // and d then converts the rows. ok is false if there is no such step.
 func (p *Plan) retimedDestination(name string) (d Destination, ok bool) {
 	was := strings.TrimPrefix(name, RetimedPrefix)
+	// UnsortedMark says that a step must not sort its input by time, so it is ignored here too.
 	untimed := strings.NewReplacer(TimedMark, "", UnsortedMark, "").Replace
 
 	for i := range p.Steps {
@@ -107,6 +108,8 @@ func AddedColumns(d *Destination) []string {
 // stores several copies of its table, a change of that table is returned once for each copy; see
 // table_copies.go.
 func (d *Destination) Convert(records []record.Record) []record.Record {
+	// d.former is set for the results of a top-N in the encoding of an old release; see
+	// destination_ranked.go. They get today's encoding first, which d.convert expects.
 	if d.former != nil {
 		records = rewritten(records, d.rewriteFormerRows())
 	}

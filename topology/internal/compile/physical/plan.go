@@ -46,10 +46,11 @@ type Plan struct {
 	// Backfill is nil unless SetBackfill has set it.
 	Backfill *backfill.Work
 	// OutputsAhead is true if the outputs may have newer rows than the state: without transactions, or
-	// after the restore of a savepoint. The job sets it before it builds the steps.
+	// after the restore of a savepoint. No step merges changes then (see Merges), and a netted output
+	// writes even a change without a net effect. The job sets it before it builds the steps.
 	OutputsAhead bool
 	// OutputsInherited is true if the outputs may have rows from another job, from dropped state,
-	// or from a run without transactions.
+	// or from a run without transactions. No step merges changes then either.
 	OutputsInherited bool
 	// Unmerged keeps steps from merging successive changes of a row into one. An error in a merged
 	// change names no input record, so the job then repeats the attempt with Unmerged to find that
@@ -86,15 +87,20 @@ type Source struct {
 	Time *dag.Timing
 	// Table is true if the topic holds the changes of a table.
 	Table bool
-	// ReadAsOf is true for a table that a join reads at the event times of a stream.
+	// ReadAsOf is true for a table that a join reads at the event times of a stream. A repair then
+	// needs each of its records, and not only the last of each key. The status also warns of its
+	// delayed changes.
 	ReadAsOf bool
-	// MayBeLate is true if a record, or a result that it causes, can be late for an operator.
+	// MayBeLate is true if a record, or a result that it causes, can be late for an operator. A
+	// replay then looks for timestamps from a fast clock, which would raise the watermark and make
+	// later records late; see hindsight in package sourceclock.
 	MayBeLate bool
 	// Awaited is true for a table that a join with at: latest reads. Each attempt reads it to its end
 	// before the join takes records of the stream.
 	Awaited bool
 	// Filled is true if the job itself writes a fixed set of rows to the topic once
-	// (dag.SourceNode.Fill). The topic then has all its records before the job reads it.
+	// (dag.SourceNode.Fill). The topic then has all its records before the job reads it. With event
+	// time, a partition is therefore finished once it is read to its end.
 	Filled bool
 	// DatesDeletes is true if a tombstone, which has no field with an event time, takes effect at its
 	// Kafka timestamp, though never before the earlier records of its partition. Otherwise it gets
@@ -167,7 +173,9 @@ type Step struct {
 	Combiner bool
 	// Backfill is set for a table whose stored rows go to new or changed readers.
 	Backfill *backfill.Scan
-	// VersionsOf names the source whose table enters a join with at: as_of through this step.
+	// VersionsOf names the source whose table enters a join with at: as_of through this step. If
+	// joins share the table, the source clock can give this step a watermark of its own; see
+	// sourceclock.Reader.
 	VersionsOf string
 	// Lookup is set for the steps of a join with at: latest whose table comes from topics.
 	Lookup LookupPart
@@ -221,7 +229,8 @@ type Rejection struct {
 	Policy dag.Policy
 	// To is where the record goes if the policy is DeadLetter. Plan.DeadLetter wraps it first.
 	To []Target
-	// Overridden is true if the policy is Fail although the record's source has another on_error.
+	// Overridden is true if the policy is Fail although the record's source has another on_error. The
+	// error message then points to the on_error of an operator, and not to that of the source.
 	Overridden bool
 	// FailingSources names the sources whose on_error makes the policy Fail, with commas between
 	// them. It is set only for results that no single record caused.

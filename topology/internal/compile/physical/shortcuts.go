@@ -61,7 +61,8 @@ func (p *Plan) layOutAgain() {
 		sources[i].Out = p.Sources[i].Out
 	}
 	p.Sources = sources
-	_ = p.SetBackfill(p.Backfill) // it has succeeded before
+	// The new steps do not know their parts in a backfill yet. The call has succeeded before.
+	_ = p.SetBackfill(p.Backfill)
 }
 
 // noteShortcuts records the shortcuts of p in its blueprint. A later restore learns from this what
@@ -82,6 +83,7 @@ func (p *Plan) noteShortcuts(b *blueprint.Blueprint) {
 				o.Pruned = s.Fields
 			case s.Skips != nil && o.Name == s.Operator:
 				o.Skips = append(o.Skips, *s.Skips)
+				// The join is a lookup whose table only some lanes store, one in each subtask.
 				if s.TableCopies != nil {
 					o.Lanes = s.TableCopies.Storing(p.Owners)
 				}

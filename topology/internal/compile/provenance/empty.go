@@ -43,6 +43,8 @@ func (f EmptyFields) Of(p *expression.Program) Emptiness {
 		if result := f.ofSQL(e); result != Unaffected {
 			return result
 		}
+		// ofSQL sees only the fields that e names. Here p reads the whole value, or a nested member
+		// with the name of an affected field, so the rule for other expressions applies.
 	}
 	if p.CanFail() {
 		return Failing
@@ -63,6 +65,8 @@ func (f EmptyFields) ofSQL(e *expr.Expr) Emptiness {
 	}
 
 	switch {
+	// A null or a count of 0 is not expected to cause an overflow, so an operation that can only
+	// overflow passes the outcome of its arguments on.
 	case worst == Unaffected, worst == Failing, onlyOverflows(e):
 		return worst
 	// The division cannot newly fail. It could only if its divisor, whose outcome is last, became a
@@ -70,6 +74,8 @@ func (f EmptyFields) ofSQL(e *expr.Expr) Emptiness {
 	case e.Calls("/", "%") && (last != BecomesDefault || excludesZero(e.Args[1])):
 		return worst
 	// The operation cannot fail, but may turn a null into a value, as COALESCE(total, 0) does.
+	// NULLIF and CASE x WHEN ("CASE OF") only compare and select. They are named because
+	// OperationCanFail does not list them as safe.
 	case e.Calls("NULLIF", "CASE OF"), !expr.OperationCanFail(e):
 		return BecomesDefault
 	// The operation can fail. A default may be an invalid argument, and a user's function may

@@ -14,8 +14,9 @@ import (
 // mixes both. The user should get a warning, even if a join lies in between. A wrong guess here
 // only causes a missing or a needless warning. It never decides whether state is kept.
 //
-// The results of an aggregate, a flat_map or a join have no exact term, except for the left fields
-// that a lookup copies. Their terms list what they depend on, so that a change upstream of the
+// A Term is exact if equal terms prove equal values; provenance.go builds those. The results of an
+// aggregate, a flat_map or a join have no exact term, except for the left fields that a lookup
+// copies. Their guessed terms only list what they depend on, so that a change upstream of the
 // operator still shows downstream.
 
 // Input is the input of an operator: the union of Streams, which are sources or operators of
@@ -44,7 +45,8 @@ func (in Input) tracer() *tracer { return &tracer{pipeline: in.Pipeline, guesses
 // unknown one do.
 func differs(is, was *Term) bool { return (was != nil || is != nil) && !is.Continues(was) }
 
-// dependsOn returns a term that differs if one of its known parts does.
+// dependsOn returns a term that differs if its name or one of its known parts does. Without parts,
+// it is a constant, which no edit upstream changes.
 func dependsOn(name string, parts ...*Term) *Term {
 	unknown := func(t *Term) bool { return t == nil }
 	return call("results "+name, slices.DeleteFunc(parts, unknown)...)
@@ -80,8 +82,8 @@ func (r *tracer) sideField(join *blueprint.OperatorBlueprint, path, as string) *
 }
 
 // element returns the expression on which a field of the results of a flat_map depends, or, for an
-// empty name, the one that decides how many results there are. UNNEST_ROWS takes a list, a flag,
-// and the name and the value of each column that it copies.
+// empty name, the one that decides how many results there are. UNNEST_ROWS takes a list, whether
+// an empty list gives a row of nulls, and the name and the value of each column that it copies.
 func element(s *steps.Step, name string) steps.Tree {
 	list := s.Own().Tree
 	if list.Op != steps.Call || list.Name != "UNNEST_ROWS" {
@@ -130,7 +132,8 @@ func (r *tracer) guessResult(o *blueprint.OperatorBlueprint, name, as string) *T
 	case s.Kind == steps.FlatMap:
 		return dependsOn("", r.value(o.From, element(s, name)))
 	// o makes new rows that lack the field. After a count by shop, for example, the rows have no
-	// column shop, and that name reads the record's key.
+	// column shop, and that name reads the record's key. PassesOn("") exempts the verbs set and over,
+	// which pass each input record on.
 	case !c.Given() && s.Columns != nil && !s.PassesOn(""):
 		return dependsOn("")
 	// o does not compute the field, so it is taken for the input field of that name.

@@ -114,7 +114,9 @@ func KeyExpression(b *blueprint.Blueprint, step *blueprint.OperatorBlueprint) Id
 }
 
 // Key returns the identity of the key by which an operator or a stage stores its state. A stage
-// Order has the key of its owner, and any other stage has that of its input.
+// is a step with state that belongs to an operator or a source, its owner. The stage Order sorts
+// its owner's input after the owner's key has been set, so it has that key. Any other stage has the
+// key of its input.
 func (l *Lineage) Key(step *blueprint.OperatorBlueprint) Identity {
 	owner := l.plan.Operator(stepname.Owner(step.Name))
 	switch {
@@ -165,6 +167,8 @@ func (l *Lineage) scopeOf(o *blueprint.OperatorBlueprint) scope {
 			return l.read(o.From, p)
 		case field == "" && p.below == nil:
 			return derived(p.name, l.read(inputs[side], wholeValue))
+			// An attribute such as left.key, or a member that is read from left alone, cannot be traced to
+		// one field. It counts as depending on both the value and the key of that side.
 		case field == "" || expression.Attribute(field):
 			return derived(p.name, l.read(inputs[side], wholeValue), l.formerKey(inputs[side]))
 		}
@@ -193,6 +197,7 @@ func (l *Lineage) tree(t steps.Tree, below []string, in scope) Identity {
 	// A shallow lineage hashes the tree as it is written, and looks up no field.
 	case l.shallow:
 	// A plain copy adds nothing to the hash, so a field keeps its identity through a rename.
+	// Copied is not empty if t is a bare field outside of SQL.
 	case t.Copied() != "":
 		return in(part{steps.Field, t.Name, below})
 	case t.Op == steps.Member:

@@ -51,7 +51,8 @@ const maxSteps = 1024
 // declaration is detected elsewhere, because it changes the stored type of an accumulator.
 func Value(b *blueprint.Blueprint, streams []string, e steps.Tree) *Term {
 	t := (&tracer{pipeline: b}).value(streams, e)
-	// The mark storedName matters only for an operand, so it is dropped from the outermost term.
+	// Reading a computed column can differ from writing its expression in place only if further
+	// operations use the value; see storedName. So the outermost term needs no such mark.
 	if t != nil && t.op == steps.Call && t.name == storedName {
 		return t.args[0]
 	}
@@ -120,6 +121,7 @@ func holds(wide, narrow string) bool {
 	if wide == narrow {
 		return true
 	}
+	// Parse each type name by checking a made-up field of that type.
 	a, b := expression.TypedSQL("field::"+wide), expression.TypedSQL("field::"+narrow)
 	return a != nil && b != nil && Holds(a.Type, b.Type)
 }
@@ -184,7 +186,8 @@ func (r *tracer) value(streams []string, e steps.Tree) *Term {
 }
 
 // readsBeyondFields reports whether the node e may read something that a Term cannot follow, such
-// as the key or the timestamp. The test for a tombstone is allowed.
+// as the key or the timestamp. The test for a tombstone does not count, because it only asks
+// whether the record has a value. The SQL compiler uses it in the filters that drop tombstones.
 func readsBeyondFields(e steps.Tree) bool {
 	if e.Op == steps.Attribute {
 		return e.Name != "metadata" || e.Arg(0).Name != expr.Tombstone
@@ -222,13 +225,16 @@ func (r *tracer) result(o *blueprint.OperatorBlueprint, name, as string) *Term {
 	switch side, left := expression.SideOf(c.Tree.Copied()); {
 	case o.Step.OnlySelects():
 		return r.field(o.From, name, as)
-	// The column of a lookup only copies a field of its left side, as left.id does.
+	// The column of a lookup only copies a field of its left side, as left.id does. Copied returns
+	// the name of the field if the tree is a bare field outside of SQL, and otherwise "".
 	case side == verb.Left && left != "" && r.lookup(o) != nil:
 		return r.field(blueprint.Sides(o)[verb.Left], left, as)
-	// The map computes the column in SQL, and the reader's type holds each of its values.
+	// The map computes the column in SQL, which gives the tree a type, and the reader's type holds
+	// each of its values.
 	case maps && c.Tree.Type != "" && holds(as, c.Tree.Type):
 		return r.value(o.From, c.Tree)
-	// The map only renames a field, as map: {p: price} does.
+	// The map only renames a field, as map: {p: price} does. c.Type is the type in which a result is
+	// stored, and is empty if the field is copied as it is.
 	case maps && c.Tree.Copied() != "" && c.Type == "":
 		return r.field(o.From, c.Tree.Name, as)
 	case r.guesses:

@@ -73,7 +73,8 @@ func (l *Lineage) field(o *blueprint.OperatorBlueprint, p part) Identity {
 		return l.origin(o, columns[i].Tree)
 	case i < 0 && columns != nil: // no column has the name, so it may read the key
 		return derived("implicit "+p.name, l.resultKey(o))
-	// The verb computes its value as a whole, so each field depends on that computation.
+	// The verb computes its value as a whole, so each field depends on that computation. Only a plain
+	// Field is sure to be in the value. A NamedKey may read the key instead, so the key counts too.
 	case s.Origins.Value.Known() && p.op == steps.Field:
 		return derived("field "+p.name, l.wholeResult(o))
 	}
@@ -146,8 +147,9 @@ func (l *Lineage) row(o *blueprint.OperatorBlueprint, columns []steps.Origin) Id
 }
 
 // computation returns the identity of the verb and the options of an operator. It is nil if
-// Step.Options may be incomplete, which is so in a step that is Partial or Hidden. An option of a
-// built-in verb that only decides which results exist is left out, because it changes no value.
+// Step.Options may be incomplete: in a Partial step, and in one marked Hidden, whose verb may have
+// an argument that affects the results and is not listed. An option of a built-in verb that only
+// decides which results exist is left out, because it changes no value.
 func (l *Lineage) computation(o *blueprint.OperatorBlueprint) Identity {
 	if o.Step.Partial || o.Step.Hidden {
 		return nil
@@ -177,8 +179,8 @@ func (l *Lineage) values(o *blueprint.OperatorBlueprint, list []steps.Value) Ide
 }
 
 // wholeInput returns the identity of the whole values that o gets, from all its sides. If o has one
-// input and stores typed rows, the identity omits the columns in l.ignored, and does not depend on
-// the order of the others.
+// input and stores typed rows, the identity omits the columns that affect nothing (l.ignored), and
+// does not depend on the order of the others.
 func (l *Lineage) wholeInput(o *blueprint.OperatorBlueprint) Identity {
 	var parts []Identity
 	switch inputs := o.Step.Inputs; {
@@ -195,7 +197,8 @@ func (l *Lineage) wholeInput(o *blueprint.OperatorBlueprint) Identity {
 	case len(inputs) == 0 || inputs[0].Columns == nil:
 		return l.read(o.From, wholeValue)
 	default:
-		// Each column is a pair of a name and a type.
+		// Each column is a pair of a name and a type. It is read as a NamedKey, which means a field
+		// or else the key, because a column such as shop after key: shop may come from the key.
 		for _, c := range inputs[0].Columns {
 			if !slices.Contains(l.ignored[o.Name], c[0]) {
 				parts = append(parts, derived(c[0], l.read(o.From, part{op: steps.NamedKey, name: c[0]})))

@@ -138,7 +138,9 @@ func (t *tracer) join(o *dag.OperatorNode, floor int64) *Reach {
 	inputs := o.InputsBySide()
 	state, isJoin := o.Compiled.State.(joinState)
 	columns := steps.Of(t.graph, o).Columns
-	// A lookup in a complete table acts like a map: a lost record affects only its own results.
+	// A lookup in a complete table acts like a map: a lost record affects only its own results. The
+	// right side is traced without the floor, because only rows that are really lost make it
+	// incomplete. Column and Last describe the key of an input, so no join passes them on.
 	if isJoin && state.LooksUp() && t.union(inputs[verb.Right], record.NoTime) == nil {
 		r := t.union(inputs[verb.Left], floor)
 		if r != nil {
@@ -165,6 +167,7 @@ func (t *tracer) join(o *dag.OperatorNode, floor int64) *Reach {
 	r.Time += state.Span()
 	// partners is the floor that makes those records count as affected. A floor is a time at the
 	// sources, and an operator before the join may have moved a record's time back by up to Wait.
+	// The union is not nil, because the sources that have made r non-nil count with this floor too.
 	partners := r.Time + t.union(o.Inputs(), r.Time).Wait
 	r.bounds = ofSides(t.union(inputs[verb.Left], partners), t.union(inputs[verb.Right], partners)).project(columns)
 	return r

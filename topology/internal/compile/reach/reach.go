@@ -29,12 +29,14 @@ type Reach struct {
 	// the sources and these results hold the watermark back. The last affected result is written
 	// once the watermarks of the sources have passed Time + Wait.
 	Time, Wait int64
-	// Stateful is true if a result can depend on several records of an incomplete source.
+	// Stateful is true if a result can depend on several records of an incomplete source. A replay
+	// then computes wrong results. If it is false, the replay only lacks the results of lost records.
 	Stateful bool
 	// Obstacle says why later results may be affected too. Time is then only an estimate.
 	Obstacle string
 	// Timeless is true if the timestamp of a result says nothing about whether it is affected, as
-	// for a total without a window. Time is then meaningless.
+	// for a total without a window. Time is then meaningless, and a rebuild protects no rows by it.
+	// With an Obstacle alone, the rebuild still leaves the rows up to Time as they are.
 	Timeless bool
 	// Column names a column of the result's key that grows with time, such as window_start. Last is
 	// its greatest affected value, or "" if none is known. If the key is a single value and not
@@ -48,9 +50,10 @@ type Reach struct {
 // OfTopic returns the affected results in a topic, or nil if there are none. missing has, by
 // source, the latest time of a lost record, or record.EndOfTime if that is unknown.
 //
-// The parameter floor is a time up to which the records of every source count as lost too, unless
-// the source is a table. A rebuild with --since uses it to exclude older input. It is
-// record.NoTime if only the records in missing are lost.
+// The parameter floor is a time up to which the records of every source count as lost too. A
+// rebuild with --since uses it to exclude older input. It is record.NoTime if only the records in
+// missing are lost. It does not apply to a table: a result of any time may need an old row, so
+// every result would count as affected.
 func OfTopic(g *dag.Graph, topic string, missing map[string]int64, floor int64) (all *Reach) {
 	t := tracer{graph: g, missing: missing, known: map[question]*Reach{}}
 	for i := range g.Sinks {
@@ -97,7 +100,8 @@ func merge(a, b *Reach) *Reach {
 		Time: max(a.Time, b.Time), Wait: max(a.Wait, b.Wait), Stateful: a.Stateful || b.Stateful,
 		Obstacle: cmp.Or(a.Obstacle, b.Obstacle), Timeless: a.Timeless || b.Timeless, bounds: a.bounds.merge(b.bounds),
 	}
-	// The bounds are compared as text, which needs equal lengths: "9" sorts after "10".
+	// The bounds are compared as text, which needs equal lengths: "9" sorts after "10". If they
+	// cannot be compared, the merged key has no known bound.
 	if a.Column == b.Column && len(a.Last) == len(b.Last) {
 		both.Column, both.Last = a.Column, max(a.Last, b.Last)
 	}

@@ -156,7 +156,8 @@ func onlyStores(o *dag.OperatorNode) bool {
 }
 
 // operatorReads returns the columns of one side that the key and the verb of o need together.
-// results are the columns that the readers of o need. A side that is a table needs all its columns.
+// results are the columns that the readers of o need. A side that is a table needs all its columns,
+// because a table compares whole rows to tell whether one has changed.
 func operatorReads(g *dag.Graph, o *dag.OperatorNode, side int, results needed.Columns) needed.Columns {
 	if o.VerbInput(side).Table {
 		return needed.All()

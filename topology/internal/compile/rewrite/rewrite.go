@@ -1,5 +1,6 @@
 // Package rewrite holds the rules that make a graph cheaper. No rule changes a result, the
-// name of a step or a stored format, so the instances of a job need not agree on the rules.
+// name of a step or a stored format, so the instances of a job need not agree on the rules. A pruned
+// record keeps its format, and only lacks values that the pipeline does not read.
 //
 // A rule only sets marks (dag.Marks), which tell package lower how to build a step. The main steps
 // of an operator are its key change, its stage Order, which sorts the input by time, its verb, and
@@ -15,7 +16,8 @@ type Options struct {
 	NoRules bool
 	// PruneState lets buffers and joins store only the columns that are read.
 	PruneState bool
-	// PruneTables extends that to the rows of tables. It needs PruneState.
+	// PruneTables extends that to the rows of tables. It needs PruneState. No rule of this package
+	// reads it; package shortcut does.
 	PruneTables bool
 }
 
@@ -47,6 +49,8 @@ func Apply(g *dag.Graph, o Options) {
 		return
 	}
 
+	// lendStamps lets steps reuse the memory of their records' stamps (record.Stamp). It applies to
+	// most steps, so it is not in rules, and weir plan does not list it.
 	lendStamps(g)
 	for _, r := range rules {
 		r.apply(g, func(step, what string) {

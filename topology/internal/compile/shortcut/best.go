@@ -44,7 +44,7 @@ import (
 func bestBeforeJoin(g *graph, o *dag.OperatorNode) (offers []offer) {
 	j := g.asJoin(o)
 	// An outer join also emits the rows without a match, so it is left alone. So is a join whose
-	// left input is a union of several streams (From).
+	// left input is a union of several streams (From), because summaryFor follows only the first.
 	if j == nil || len(o.From) > 1 || j.state.EmitsUnmatched(verb.Left) || j.state.EmitsUnmatched(verb.Right) {
 		return nil
 	}
@@ -58,7 +58,8 @@ func bestBeforeJoin(g *graph, o *dag.OperatorNode) (offers []offer) {
 }
 
 // bestOf returns a shortcut for each MAX or MIN of the aggregate s that a row of the given side
-// must reach in order to match. Only integers and decimals qualify.
+// must reach in order to match. Only integers and decimals qualify, because skip.Beaten, which
+// remembers the best value at run time, supports no other type.
 func bestOf(g *graph, j *storingJoin, side int, s *summary) (offers []offer) {
 	compared := comparisons(g, j, side)
 	group, matched := groupOfRow(s, compared)
@@ -85,9 +86,10 @@ func bestOf(g *graph, j *storingJoin, side int, s *summary) (offers []offer) {
 		// The join and the aggregate must get the same rows. If they read two equal operators with
 		// state, the shortcut applies only when those are merged into one; see share.go.
 		shortcut.Needs = [][2]string{g.origins(s.toRows.start, s.toAggregate.start)}
-		// Skipping must hide no error. Also, the 7 of the example may be skipped only if the 9 is
-		// sure to count in the aggregate and does not expire. Otherwise 7 could be the maximum
-		// after all.
+		// Skipping must not hide an error in the join's key or columns (needsAllRows), or in an
+		// earlier condition (afterError). Also, the 7 of the example may be skipped only if the 9
+		// is sure to count in the aggregate (countsEachRow) and does not expire. Otherwise 7 could
+		// be the maximum after all.
 		shortcut.Off = j.needsAllRows(side) || j.state.HasTTL() || !s.countsEachRow(g) ||
 			slices.ContainsFunc(compared, func(c comparison) bool { return c.afterError })
 		// The text names the edit that the shortcut rules out, because it needs the skipped rows.
@@ -167,7 +169,9 @@ func readsKeyPart(e *expr.Expr, i int) bool {
 //
 // In the example, the interval is about as long as a window, so nearly each order can match only
 // the maximum of its own window. With an interval of two windows, an order that is beaten in its
-// own window could still equal the maximum of the next, and nothing could be skipped.
+// own window could still equal the maximum of the next, and nothing could be skipped. The results of
+// the previous and the next window are 2*Size apart. An interval fits strictly between them only if
+// it spans at most 2*Size-2 milliseconds.
 func windowsOf(g *graph, j *storingJoin, side int, s *summary) (w skip.Windows, ok bool) {
 	// Without an interval, j is a regular join. maker is the operator that has made the rows.
 	if !j.state.HasInterval() {

@@ -50,16 +50,19 @@ func filterFact(g *graph, o *dag.OperatorNode) (offers []offer) {
 	}
 
 	j := anyJoin(o)
+	// WHERE follows the last join, so the search for conditions must continue through the later ones.
 	j.passesTables = true
 	for _, c := range g.conditionsOn(j, verb.Left) {
 		s, programs, ok := j.skipping(verb.Left, c.Expr)
-		// The early test must neither hide an error nor cause one of its own.
+		// The early test must not hide the error of something that is computed before the condition
+		// (afterError), nor cause one of its own.
 		if !ok || c.afterError || c.CanFail() {
 			continue
 		}
 		s.Skips.Unless = c.Text
 		s.Test = skip.ChangesUnless{Condition: programs[0]}
-		// The side is a table, so the test must run even while the shortcut is Off. Otherwise the
+		// Off keeps a new join from taking the shortcut. A join whose state was built with it would
+		// normally stop skipping rows then. But the side is a table, so the test must go on, or the
 		// join could get an update of a row that it has never stored.
 		s.OfTable = true
 		s.Off = !g.isFreeToRecompute(o)

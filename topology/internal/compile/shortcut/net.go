@@ -23,7 +23,9 @@ import (
 
 // netColumns returns the columns of the top o that reach its sink, or nil if the top must emit each
 // change. The maps between its table and the sink may only copy, because a computation could fail
-// for a row that the top leaves out.
+// for a row that the top leaves out. The input of the top must be a map too, because the names and
+// types of the top's columns are taken from its expressions. Returning nil is always safe: it costs
+// only the optimization.
 func (g *graph) netColumns(o *dag.OperatorNode) []string {
 	input := g.Operator(o.From[0])
 	if len(o.From) != 1 || !isMap(input) {
@@ -64,9 +66,10 @@ func (g *graph) netColumns(o *dag.OperatorNode) []string {
 	return names
 }
 
-// goesOnlyToNetSink reports whether the only reader of o is a sink with a fixed topic, for which
-// the user has asked for net changes. Net changes that package netting has turned on by itself do
-// not count.
+// goesOnlyToNetSink reports whether the only reader of o is a sink with a fixed topic (no
+// topic_from), for which the user has asked for net changes. Net changes that package netting turns
+// on by itself do not count. They are decided later, when the plan is built, and such a sink also
+// writes a row that has changed and changed back (lower/sink_net.go).
 func (g *graph) goesOnlyToNetSink(o *dag.OperatorNode) bool {
 	return len(g.readers[o.Name]) == 1 && slices.ContainsFunc(g.Sinks, func(k dag.SinkNode) bool {
 		return slices.Contains(k.From, o.Name) && k.Encoding.NetChanges && k.Route == nil

@@ -95,6 +95,8 @@ func indexJoins(g *graph) {
 
 		f := newTermFinder(j.storingJoin)
 		f.Terms = f.terms(conditions)
+		// With CannotFail, a semi or an anti join of two streams may stop at the first match of a
+		// row, because the pairs that it leaves out cannot raise an error.
 		f.CannotFail = !slices.ContainsFunc(j.inOn, (*expr.Expr).CanFail)
 		if f.Terms != nil {
 			j.Pairing = f.Plan
@@ -105,7 +107,8 @@ func indexJoins(g *graph) {
 }
 
 // offering returns the offer to run j with a plan. lacks tells checkpoints which rows or pairs the
-// state then omits. With off, only a join that has the shortcut already may take it.
+// state then omits. Its side is always the right one, which is the table for both callers. The last
+// argument sets Shortcut.Off, with which only a join that has the shortcut already may take it.
 func (j *scanningJoin) offering(plan *pairing.Plan, lacks skip.Rows, off bool) offer {
 	lacks.Version, lacks.Side = skip.Version, dag.SideNames[verb.Right]
 	return offer{Shortcut: dag.Shortcut{Operator: j.Name, Skips: &lacks, Pairing: plan, Off: off}}
@@ -115,9 +118,10 @@ func (j *scanningJoin) offering(plan *pairing.Plan, lacks skip.Rows, off bool) o
 // different lookup keys can then overtake each other. If a step downstream depends on their order,
 // the lookup gets lanes, which keep that order.
 //
-// A later edit can add such a step. The records that wait in the lookup are then put back in order
-// by sorting them by their source offsets. If their offsets cannot restore the order, the lookup
-// gets lanes from the start; see order.go.
+// A later edit can add such a step. The records that wait in the lookup are then spread over the
+// lookup keys, and only their source offsets tell which came first. If sorting by those would not
+// restore the order (followOffsets in order.go), the lookup gets lanes even while no step depends on
+// the order.
 //
 // Below, code is not the key of shops, so each order would be compared with all shops.
 //
@@ -232,7 +236,8 @@ func compareInJoin(g *graph, o *dag.OperatorNode) (offers []offer) {
 		// Suppose that only price > average reads the average. A change of the average from 10 to
 		// 12 then matters only to the rows whose prices it crosses. The second offer updates only
 		// those rows. It applies if a single inequality (OneSided) is the join's only condition,
-		// and nothing else reads the right side.
+		// and nothing else reads the right side. Without join.on, the plan has exactly one term,
+		// that of the comparison which filtering has accepted.
 		if j.inOn == nil && plan.Terms[0].OneSided && g.readsRightOnlyIn(j, c.Expr) {
 			crossings := *plan
 			crossings.OnlyCrossings = true

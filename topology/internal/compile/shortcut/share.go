@@ -84,7 +84,8 @@ func (g *graph) equal(a, b string) bool {
 // origins follows two equal streams back to the stream that they share, or to operators with state.
 // Two equal operators with state may have stored different things, so their streams are only sure
 // to be equal if one takes the results of the other. The caller puts the pair into Shortcut.Needs,
-// which makes that a condition of the shortcut.
+// which makes that a condition of the shortcut. Two different streams are equal only if both come
+// from operators, so the loop never meets a source.
 func (g *graph) origins(a, b string) [2]string {
 	for a != b && !g.Operator(a).Keyed {
 		a, b = g.Operator(a).From[0], g.Operator(b).From[0]
@@ -152,6 +153,8 @@ func (g *graph) canServe(first, o *dag.OperatorNode) bool {
 	// reader that needs no stamp ignores one.
 	sameStamps := first.NeedsStamps() == o.NeedsStamps() || o.Compiled.Traits.Results == verb.FinalRows
 
+	// Pace.Immediate means that the verb takes its records on arrival instead of sorting them by time.
+	// The results can depend on that.
 	return !o.Pace.Copied && !first.Pace.Copied && first.Pace.Immediate == o.Pace.Immediate &&
 		sameStamps && slices.Equal(first.Out.Fields.Columns, o.Out.Fields.Columns) &&
 		reflect.DeepEqual(g.marks(first), g.marks(o))

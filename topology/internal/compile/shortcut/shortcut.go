@@ -99,6 +99,7 @@ func Offer(g *dag.Graph, options rewrite.Options) {
 		}
 	}
 
+	// indexJoins must precede the rules, because starJoin leaves out a join that has an index.
 	if !options.NoRules {
 		indexJoins(indexed)
 		pruneRanked(indexed)
@@ -137,7 +138,8 @@ func (r rule) apply(g *graph, found func([]offer)) {
 }
 
 // add appends an offer to the graph, unless the graph has one with the same ID. It also adds a note
-// for weir plan if a new job would take the shortcut.
+// for weir plan if a new job would take the shortcut: it is not Off, and it can apply together with
+// the earlier offers (Allow). For example, a join that two queries share must not skip rows.
 func add(g *dag.Graph, rule string, o offer) {
 	if slices.ContainsFunc(g.Shortcuts, func(s *dag.Shortcut) bool { return s.ID() == o.ID() }) {
 		return

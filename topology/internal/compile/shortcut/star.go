@@ -65,7 +65,9 @@ func starJoin(g *graph, o *dag.OperatorNode) []offer {
 		o, between, left = g.nextOfChain(o, j.Results)
 	}
 
-	// A single join is no star. s.Operator is the last join, whose table has the results.
+	// A single join is no star. s.Operator is the last join, whose table has the results. If the
+	// order of keys matters downstream, a star would give wrong results. It is then not even offered
+	// as Off, because a job that already has the star would keep it.
 	if len(s.Star.Joins) < 2 || g.ordersKeys(g.Operator(s.Operator)) {
 		return nil
 	}

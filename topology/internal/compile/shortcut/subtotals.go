@@ -46,8 +46,10 @@ func foldBeforeSets(g *graph) {
 	}
 }
 
-// copiesRows reports whether o is an UNNEST of a constant, over a stream. No reader may need the
-// index of each copy (Numbered), and o must have no sorted copy.
+// copiesRows reports whether o is an UNNEST of a constant, over a stream, so that every row gets
+// the same copies. No reader may need the index of each copy (Numbered), because the rule turns off
+// the step that numbers them (lower/subtotals.go). o must have no sorted copy either, whose readers
+// need the single rows in the order of time.
 func copiesRows(o *dag.OperatorNode) bool {
 	if !isPlain(o) || o.Op != dag.Unnest || o.In.Table || o.Numbered || o.Pace.Copied || len(o.Expressions) != 1 {
 		return false
@@ -60,7 +62,9 @@ func copiesRows(o *dag.OperatorNode) bool {
 
 // mergesInAnyOrder reports whether o is a window that can merge pre-aggregated results (Combiner)
 // without sorting them first. The copies for all grouping sets get the same partial result, under
-// different keys, so the window's functions must allow that too (SharesPartials). o may be nil.
+// different keys, so the window's functions must allow that too (SharesPartials). It must
+// read its input only through its expressions, and not as whole values (TakesWholeValues), because
+// treatsCopiesAlike examines only those. o may be nil.
 func mergesInAnyOrder(o *dag.OperatorNode) bool {
 	if o == nil || len(o.From) != 1 || o.Order != nil || o.TakesWholeValues() || o.Pace.Copied {
 		return false

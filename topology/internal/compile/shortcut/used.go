@@ -136,7 +136,8 @@ func storedColumns(marks dag.Marks, side int) needed.Columns {
 // its shortcut records which fields it stores. It also holds for an aggregate over a table, whose
 // state an edit keeps only if it keeps that table.
 func mayStorePruned(o *dag.OperatorNode, side int) bool {
-	// The stream records that wait in a lookup survive a backfill, so they must keep their fields.
+	// The stream records that wait in a lookup (a join with AwaitsTable) survive a backfill, so they
+	// must keep their fields.
 	if o.Op == dag.Join {
 		return side == verb.Right || !o.Compiled.TwoInputs.AwaitsTable
 	}
@@ -149,7 +150,9 @@ func seesRewrites(o *dag.OperatorNode, side int) bool {
 	switch o.Op {
 	case dag.Filter, dag.Project:
 		return false
-	case dag.Aggregate: // each change renews a TTL
+	case dag.Aggregate:
+		// An aggregate over a table has MakesFinal if it has a TTL, which each change renews. Without a
+		// stage Rows, no table of results is there to drop a result that has not changed.
 		return o.In.Table && (o.Rows == nil || o.Compiled.MakesFinal)
 	case dag.Join:
 		// A lookup with a table on its left side reads the right table again at each change of a

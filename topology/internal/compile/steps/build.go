@@ -43,6 +43,8 @@ func Of(g *dag.Graph, o *dag.OperatorNode) *Step {
 			s.Keys[side] = valueOf(key.Program)
 		}
 	}
+	// These are the edited fields without their trees, for a step that returns early below. For any
+	// other step, b.origins replaces them.
 	for _, e := range o.Edits() {
 		s.Origins.Fields = append(s.Origins.Fields, Origin{Path: e.Path})
 	}
@@ -57,6 +59,7 @@ func Of(g *dag.Graph, o *dag.OperatorNode) *Step {
 	b := builder{step: s, graph: g, node: o, verb: g.Verbs.Find(o.Verb)}
 	if b.verb == nil || textReplaced { // a branch, or a node that a program has made or changed
 		b.addLabel(Value{Text: o.Does})
+		// The text describes a branch completely. For any other node, it may omit arguments.
 		s.Hidden = !o.Branch
 		return s
 	}
@@ -232,7 +235,7 @@ func (b builder) values(scalars []verb.Arg, role verb.Role) (values []Value) {
 	for _, a := range scalars {
 		v := b.value(a, role)
 		v.Name = a.Name
-		if b.node.Sides != nil {
+		if b.node.Sides != nil { // in a join, left.id becomes one field
 			v.Tree = v.Tree.OverSides()
 		}
 		values = append(values, v)

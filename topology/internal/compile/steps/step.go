@@ -58,7 +58,8 @@ type Step struct {
 	Keys [2]Value `json:"keys,omitzero"`
 	// Options are sorted by their paths.
 	Options []Option `json:"options,omitempty"`
-	// Hidden is true if Options may lack an argument that affects the results.
+	// Hidden is true if Options may lack an argument that affects the results. Equal Options
+	// then do not prove that two steps compute the same, and the step may read any input field.
 	Hidden bool `json:"hidden,omitempty"`
 	// Columns has the fields that the step computes. A field that it drops has only a name.
 	Columns []Value `json:"columns,omitempty"`
@@ -71,12 +72,14 @@ type Step struct {
 	// sets or drops. Origins lists those, and tells what they are computed from; see origins.go.
 	Passes  bool    `json:"passes,omitempty"`
 	Origins Origins `json:"origins,omitzero"`
-	// ReadsAll is true if the results may depend on fields that no tree names.
+	// ReadsAll is true if the results may depend on fields that no tree names. The whole input then
+	// counts as read, so an edit of any input field counts as a change of the results.
 	ReadsAll  bool      `json:"reads_all,omitempty"`
 	ResultKey ResultKey `json:"result_key,omitempty"`
 
 	// Arrival is true if a step with state takes records as they arrive, without waiting for the
-	// watermark. Immediate is true if none of its results waits either.
+	// watermark. Immediate is true if none of its results waits either. A restore then knows that
+	// the stored state has no waiting records, which an edit would have to account for.
 	Arrival   bool `json:"arrival,omitempty"`
 	Immediate bool `json:"immediate,omitempty"`
 

@@ -20,8 +20,9 @@ import (
 // by name. It leaves out topics, event time and destinations.
 type Connectors struct {
 	// Sources has the options of each source without its columns, so that a new column changes only
-	// the queries that read it. Rows also covers the columns that are converted before a row is
-	// stored. Sinks covers the format, the key and the encoding.
+	// the queries that read it. It tells whether a query has changed. Rows also covers the columns
+	// that are converted before a row is stored. It tells whether a rebuild can reuse the stored rows
+	// of a table. Sinks covers the format, the key and the encoding.
 	Sources, Rows, Sinks map[string]string
 }
 

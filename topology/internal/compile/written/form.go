@@ -24,15 +24,17 @@ type Form struct {
 	// job switches to the form, which SET 'weir.order' = 'key' asks for.
 	Preferred bool
 	// MovesOn is true if the form reorders a join that has an ON clause, and not only tables that
-	// FROM lists with commas.
+	// FROM lists with commas. Only a job whose stored plan is reordered already may run such a form.
+	// It thus keeps its order of joins, and its state, if the user rewrites the commas with ON.
 	MovesOn bool
 	// FactJoins is set if the form joins dimensions first. If orders refer to shops, and shops to
 	// cities, the form joins each shop with its city before it joins the orders. The orders are
-	// called the fact table. FactJoins names the last join of each such table; see
-	// check/dimensions.go.
+	// called the fact table. FactJoins names the last join of each such table. A new job then runs
+	// the form only if aggregates read those joins; check/dimensions.go gives the reason.
 	FactJoins []string
 	// LookupsToOrder names the lookup joins that can reorder the records of a key as they are
-	// written. The form in Spec.InKeyOrder runs them in a way that keeps that order.
+	// written. The form in Spec.InKeyOrder runs them in a way that keeps that order. Package check
+	// discards the form unless it can do so for all of them.
 	LookupsToOrder []string
 	// Declined is true in Spec.InKeyOrder if the script sets 'weir.order' = 'arrival', and so
 	// accepts that lookups reorder records. An instance then does not choose the form by itself. It

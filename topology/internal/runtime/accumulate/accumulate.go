@@ -65,6 +65,7 @@ type field struct {
 	hasTail    bool
 	argument   row.Type
 	// addsFloats is true for a sum or an avg of ints and floats, which the Go type sum implements.
+	// addInPlace then updates the slot directly, in the layout of that type.
 	addsFloats bool
 }
 
@@ -76,8 +77,9 @@ type Accumulators struct {
 	size     int
 	ordered  bool
 	distinct []int
-	// These have indexes of fields. all lists every field, and totals those that may overflow.
-	// keeping lists those that store one of their arguments: min, max, first and last.
+	// These have indexes of fields. all lists every field, and totals those that may overflow, which
+	// Admit checks. keeping lists those that store one of their arguments: min, max, first and last.
+	// FirstTails reserves room for those.
 	all, totals, keeping []int
 	// lengths has the offset in the accumulator of each tail's length. left is the memory for the
 	// result of addInPlace.
@@ -101,6 +103,7 @@ func New(fields Fields) (*Accumulators, error) {
 			return nil, fmt.Errorf("field %s has the function %q, which this version of Weir does not know",
 				described.Name, described.Function)
 		}
+		// A function such as a sum of distinct values has the accumulator of its plain form, the sum.
 		f, size, err := newFunction(kind.plain(), described)
 		if err != nil {
 			return nil, fmt.Errorf("field %s: %w", described.Name, err)
@@ -249,7 +252,8 @@ func (a *Accumulators) add(acc []byte, values []row.Value, order []byte, weight 
 }
 
 // addFrom adds values to the fields from first on. It first adds all that it can in place, and
-// takes acc apart only for the remaining values.
+// takes acc apart only for the remaining values. order is the position of the record. If it is
+// empty, addInPlace takes the record to be later than all that were added before.
 func (a *Accumulators) addFrom(acc []byte, first int, values []row.Value, order []byte, weight int64) ([]byte, error) {
 	if !a.isWhole(acc) {
 		return nil, errCorrupt
@@ -347,6 +351,7 @@ func (a *Accumulators) join(acc []byte) []byte {
 		return acc
 	}
 	acc = a.spare
+	// Scratch returns nil for a large buffer, so that a does not hold on to its memory.
 	a.packed, a.spare = headroom.Scratch(acc), a.packed
 	return acc
 }

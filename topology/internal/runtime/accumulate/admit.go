@@ -12,7 +12,8 @@ import (
 // be slow, so it skips the values that cannot cause an overflow. A float below harmlessFloat is so
 // small that adding it to the greatest float would round to that float again. A decimal is harmless
 // if it has at most harmlessDigits characters, and the stored total has at most harmlessWords words
-// of 8 bytes.
+// of 8 bytes. Four words hold at most 78 digits, so the new total stays far below the 100 digits
+// that decimal.MaxDigits allows before the point.
 const (
 	harmlessFloat  = 0x1p900
 	harmlessDigits = 70
@@ -70,6 +71,7 @@ func (a *Accumulators) try(acc []byte, column int, v row.Value) error {
 	}
 
 	trial := cell{slot: bytes.Clone(c.slot), tail: bytes.Clone(c.tail)}
+	// A sum needs no position of the record, and the weight 1 adds the value instead of retracting it.
 	if err := f.add(&trial, v, nil, 1); err != nil {
 		return err
 	}

@@ -58,6 +58,7 @@ func NewArguments(columns Columns, frame *expression.Frame, notices *notice.Coun
 // the record can cause in Accumulators.Add.
 func (a *Arguments) Eval(r *record.Record) ([]row.Value, error) {
 	a.frame.Load(r)
+	// Run reports false if the compiled form cannot handle this record.
 	if a.typed != nil && a.typed.block.Run() {
 		return a.fromRegisters()
 	}
@@ -107,6 +108,8 @@ func (a *Arguments) accept(i int, v row.Value, err error) error {
 	if err != nil {
 		return columnerror.Wrap(c.Name, err)
 	}
+	// A function such as sum_distinct adds the first of several equal values, and may retract another
+	// of them. Equal numbers such as 2 and 2.0 must therefore have one form; see distinct.go.
 	if c.Function.FoldsDistinct() {
 		v = representative(v, c.Argument.Type())
 	}
@@ -122,7 +125,7 @@ func (a *Arguments) checkText(column int, v row.Value) (err error) {
 		if c.Function == Sum || c.Function == Avg {
 			return ErrOverflow
 		}
-		_, err = v.Rounded()
+		_, err = v.Rounded() // only for its error, which names the number
 	case v.Kind() == row.IsString && (c.Function == Min || c.Function == Max):
 		a.watches[column].Observe(v.Text(), c.Argument.Source(), a.notices)
 	case c.Function.Collects():

@@ -36,7 +36,8 @@ func validCardinality(tail []byte) bool {
 }
 
 // add merges the hash of v into c. It first searches a list for the hash, because a merge would
-// copy the list even for a known value.
+// copy the list even for a known value. The hash is always that of the canonical JSON, so that
+// equal values such as 1.5 and 1.50 count once.
 func (f *cardinality) add(c *cell, v row.Value, _ []byte, _ int64) (err error) {
 	if f.text, err = appendDistinct(f.text[:0], v, true); err != nil {
 		return err

@@ -25,7 +25,8 @@ const (
 	floatBias   = 1023
 	// maxExactInt bounds the ints that convert to a float without loss.
 	maxExactInt = 1 << floatDigits
-	// wordDigits is the number of decimal digits that always fit into a word.
+	// wordDigits is the number of decimal digits that always fit into 63 bits. An unsigned word
+	// holds one digit more.
 	wordDigits = 18
 )
 

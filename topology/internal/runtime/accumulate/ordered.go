@@ -190,6 +190,8 @@ func (f *collection) mergeItems(c *cell, added []byte, count int64) error {
 		f.notices.Add(notice.CollectCut, cut)
 	}
 	putInt(c.slot, size.values)
+	// The tail shares its memory with f.buf, so it is valid only until the next merge. Scratch keeps
+	// that memory for reuse unless it is large.
 	c.tail, f.buf = f.buf, headroom.Scratch(f.buf)
 	return nil
 }

@@ -19,7 +19,8 @@ import (
 // does not matter. Two number types serve for that: narrow is fast and holds up to 128 bits, and
 // exact uses math/big. The sums use narrow while a total fits. Their fields of type exact are
 // scratch memory: total for the stored number, and term for the one being added. A parameter weight
-// is 1 to add a value, and -1 to retract it.
+// is 1 to add a value, and -1 to retract it. The last argument of narrow.add is true for decimals,
+// whose exponents are powers of ten, and false for floats, whose exponents are powers of two.
 type sum struct {
 	average     bool
 	total, term exact
@@ -303,7 +304,9 @@ func (f *deviation) merge(c *cell, other cell) error {
 	return f.addTerms(c, 1)
 }
 
-// result returns (n × Σx² − (Σx)²) / (n × (n − 1)) or its root. A population divides by n × n.
+// result returns (n × Σx² − (Σx)²) / (n × (n − 1)) or its root. A population divides by n × n. The
+// quotient gets 128 bits, far more than a float64 has, so that rounding it before the root hardly
+// affects the result.
 func (f *deviation) result(c cell) (row.Value, error) {
 	count := readInt(c.slot)
 	divisor := count - 1

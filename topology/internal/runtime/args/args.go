@@ -131,7 +131,8 @@ func describeValue(a verb.Arg) string {
 
 // Fixed collects the arguments of a section that are not marked as changeable. It adds each value
 // to the map fixed under its path, which begins with prefix. A nested section itself gets the value
-// "present". An operator cannot keep its state if one of these arguments changes.
+// "present". An operator cannot keep its state if one of these arguments changes. section must be a
+// result of Check, so that keys declares each of its arguments.
 func Fixed(fixed map[string]string, prefix string, section verb.Arg, keys []verb.Property) {
 	for _, a := range section.Items {
 		switch p := Property(keys, a.Name); {

@@ -36,6 +36,7 @@ func (t *Tree) FindGap(g *Gap, prefix []byte) (first []byte, err error) {
 
 	_, g.at = p.seek(p.start, prefix)
 	switch {
+	// The new entry goes in front of a key of this leaf, so later leaves do not matter.
 	case g.at < len(p.bytes):
 		g.known = true
 		first, _, _ = p.entry(g.at)
@@ -121,7 +122,7 @@ func (t *Tree) Fill(g *Gap, e Entry) error {
 // false and changes nothing if those are at least half of p, or if the parent is full.
 func (t *Tree) startLeaf(p *page, g *Gap, key, entry []byte) (done bool, err error) {
 	// The new leaf begins at the head of key, followed by zeros. cut is the position of the first
-	// entry that moves there.
+	// entry that moves there. The new entry must move too, so cut must not be after g.at.
 	t.bound = append(t.bound[:0], key...)
 	clear(t.bound[headBytes:])
 	_, cut := p.seek(p.start, t.bound)
@@ -141,6 +142,7 @@ func (t *Tree) startLeaf(p *page, g *Gap, key, entry []byte) (done bool, err err
 		return false, err
 	}
 
+	// p was used for the parent. Open the old leaf again, to remove the entries that have moved.
 	if err := t.view(p, g.depth, g.leaf); err != nil {
 		return false, err
 	}

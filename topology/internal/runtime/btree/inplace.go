@@ -143,7 +143,8 @@ func (t *Tree) removeInPlace(from, to []byte) (done bool, err error) {
 	// The leaf keeps some entries.
 	case first > p.start || end < len(p.bytes):
 		return true, t.splice(&p, first, end, nil)
-	// The leaf becomes empty, but it is the root, so no parent links to it.
+	// The leaf becomes empty, but it is the root, so no parent links to it. Storing a node without
+	// entries deletes it.
 	case linkedID(t.key[t.prefix:]) == root:
 		return true, t.store(root, false, nil)
 	}
@@ -164,6 +165,7 @@ func (t *Tree) Splice(group record.KeyGroup, key, value []byte, from, to int, in
 	if t.splicer != nil {
 		return step.Fatal(t.splicer.Splice(group, key, from, to, insert))
 	}
+	// The table cannot splice, so the whole value is rebuilt. The decoded root serves as scratch memory.
 	n := t.level(0)
 	n.bytes = append(append(append(n.bytes[:0], value[:from]...), insert...), value[to:]...)
 	return step.Fatal(t.table.Put(group, key, n.bytes))

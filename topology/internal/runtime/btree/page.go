@@ -22,7 +22,9 @@ type page struct {
 	corrupt bool
 }
 
-// open makes p a view of stored, and returns the number of the next unused node.
+// open makes p a view of stored, and returns the number that the tree will give to its next new
+// node. Only the root stores that number; see node.go. A node without entries is corrupt, because a
+// node is removed when it becomes empty.
 func (p *page) open(stored []byte) (next uint64, err error) {
 	if len(stored) == 0 || stored[0] > innerNode {
 		return 0, ErrCorrupt
@@ -172,7 +174,9 @@ func (p *page) find(at int, key []byte) (before, from, to int) {
 	return before, from, from
 }
 
-// child returns the position of the link to the child that may hold key.
+// child returns the position of the link to the child that may hold key. p must be an inner node,
+// in which each entry's key is a lower bound of its child's keys. The first child has no lower
+// bound, and its stored key means nothing, so the search begins at the second entry.
 func (p *page) child(key []byte) int {
 	_, _, second := p.entry(p.start)
 	before, from, to := p.find(second, key)

@@ -33,8 +33,9 @@ type descent struct {
 	node   uint64
 }
 
-// maxDescents limits the nodes that one call of WarmLeaves prefetches. For a record that needs its
-// whole tree, it stops adding nodes at the lower total maxScanned. Further nodes are read one by
+// maxDescents limits the nodes that one call of WarmLeaves prefetches, since a tree may exceed the
+// memory. For a record that needs its whole tree, WarmLeaves stops adding nodes at the lower total
+// maxScanned, which leaves room for the records that need one leaf. Further nodes are read one by
 // one when they are needed.
 const maxDescents, maxScanned = 8 << 10, 2 << 10
 
@@ -52,6 +53,8 @@ func (t *Tree) WarmLeaves(
 		}
 	}
 
+	// Each round reads the nodes of one level, and appends their children to t.descents. Despite its
+	// name, t.roots collects the table keys of those children, and Warm loads them for the next round.
 	for done := 0; done < len(t.descents); t.roots.Warm(t.table) {
 		for end := len(t.descents); done < end; done++ {
 			d := t.descents[done]
@@ -64,6 +67,8 @@ func (t *Tree) WarmLeaves(
 // addChildren notes the child of a node that may hold key, or all children for nil.
 func (t *Tree) addChildren(d descent, key []byte) {
 	var p page
+	// view needs the depth only to detect a missing node or a loop of links, so 0 will do. A prefetch
+	// ignores errors, and maxDescents ends a loop.
 	if t.view(&p, 0, d.node) != nil || !p.inner {
 		return
 	}

@@ -54,8 +54,9 @@ func (s *Short) Beyond() []byte {
 }
 
 // Insert stores e, whose key must be the one that was passed to Open. If displace is true, it
-// removes the entry with the greatest key. further is the number of entries of the same size for
-// which the table should reserve memory. t must not have been used since Open.
+// removes the entry with the greatest key, which must be above that of e: Beyond must not be nil.
+// further is the number of entries of the same size for which the table should reserve memory. t
+// must not have been used since Open.
 func (s *Short) Insert(t *Tree, e Entry, displace bool, further int) error {
 	t.buf = sized.Append(sized.Append(t.buf[:0], e.Key), e.Value)
 	// The tree is empty, so e becomes the only entry of a new root.

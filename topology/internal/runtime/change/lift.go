@@ -51,9 +51,11 @@ type Errors struct {
 	Failing *failing.Rows
 	// KeepsFormer is true if a row whose new version fails keeps its previous results until the
 	// barrier. If a later version succeeds before then, the readers see one update instead of a
-	// deletion and an insert; see former.go. The input must have no final changes.
+	// deletion and an insert; see former.go. The input must have no final changes, because
+	// resumeFormer would turn one into an ordinary update.
 	KeepsFormer bool
 	// Filtered, unless it is nil, gets each change whose new row has neither a result nor an error.
+	// The planner uses it to count the rows that the filter for a NOT NULL column drops.
 	Filtered func(*record.Record)
 }
 
@@ -77,7 +79,8 @@ type lifted struct {
 	// an edit. It then computes the results that such rows had, to delete them; see excused.go.
 	excused *excusing
 	// marksMoves is true if a deletion is marked when its row has only moved to another key or
-	// branch.
+	// branch. Package netchange can then hold the deletion until the insertion arrives; see
+	// movedHeader.
 	marksMoves bool
 	// apply adds the results of one change to out.
 	apply func(*record.Batch, *record.Record) error

@@ -45,8 +45,9 @@ type Assigner struct {
 	// stampDelete. It is set for a table that a temporal join or a window reads, for which it
 	// matters when a row was deleted.
 	DatesDeletes bool
-	// KeepsInvalid passes a record without a valid time on, instead of rejecting it. The Assigner
-	// then does not check Ahead, and leaves times in the future to Stamp.
+	// KeepsInvalid passes a record without a valid time on, instead of rejecting it. It is set by
+	// time.invalid: keep. The Assigner then does not check Ahead, and leaves times in the future to
+	// Stamp.
 	KeepsInvalid bool
 	// KeepsKafkaTime saves the Kafka timestamp in record.Record.Written. With ShowsKafkaTime, sinks
 	// and expressions see that timestamp instead of the event time.
@@ -131,6 +132,8 @@ func (a *Assigner) stampDelete(r *record.Record) {
 		return
 	}
 
+	// Only the due time becomes the Kafka timestamp. The event time is the due time that Stamp has
+	// chosen, which can be before MinTime if the partition has had no event time yet.
 	r.Timestamp = max(due, record.MinTime)
 	r.Stamp = &record.Stamp{Due: own}
 }

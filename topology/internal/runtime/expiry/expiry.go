@@ -123,7 +123,8 @@ func (t TTL) LastLive(last int64, found bool) int64 {
 	return last + t.Millis - 1
 }
 
-// Pace returns what a verb with this TTL needs of the order of its records; see package pace. With
+// Pace returns what a verb with this TTL needs of the order of its records; see package pace. With a
+// plain TTL, no record is ever late, so the verb need not wait for the watermark (Flexible). With
 // final_at, a record can be late, which only the watermark may decide. Pace then returns the zero
 // Needs, with which the verb follows the watermark strictly.
 func (t TTL) Pace(order pace.Order) pace.Needs {
@@ -135,8 +136,9 @@ func (t TTL) Pace(order pace.Order) pace.Needs {
 
 // Floor returns the earliest time from which a record renews its key, for an input without event
 // time. A record with an older Kafka timestamp counts at this time instead. The result is chosen so
-// that Removal puts the key's end about one TTL after the estimated watermark. Removal adds two
-// TTLs unless t.announced is set, so Floor subtracts one in that case.
+// that Removal puts the key's end about one TTL after the estimated watermark. With t.announced,
+// Removal adds one TTL, so the floor is the estimate itself. Otherwise Removal adds two, so the floor
+// is one TTL before the estimate.
 func (t TTL) Floor(c *keyed.Call) int64 {
 	if t.announced {
 		return max(c.Estimate(), 0)

@@ -29,7 +29,7 @@ func render(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
 }
 
 // Keys stores when each key was last used, and keeps a timer for it. The methods of a nil *Keys
-// let no key expire.
+// let no key expire. Start and ExpiresAt are the exceptions: they must not be called on nil.
 type Keys struct {
 	timers Timers
 	used   verb.Table
@@ -137,6 +137,7 @@ func (k *Keys) Renew(c *keyed.Call, at int64) (expired bool, err error) {
 		return false, err
 	}
 
+	// Elapsed is before now if a slower partition may still have a record that renews the key.
 	k.buf = record.AppendTime(k.buf[:0], now)
 	return found && k.timers.Passed(last, c.Elapsed(now)), k.used.Put(c.Group, c.Key, k.buf)
 }

@@ -85,6 +85,7 @@ func RaiseTimes(table string, at time.Time) verb.Migration {
 }
 
 // ExpiryTables returns the tables that Open needs.
+// Unchecked saves hashing the key of each write to the table of times; see verb.TableSpec.
 func (s KeysState) ExpiryTables() []verb.TableSpec {
 	if !s.Expires {
 		return nil

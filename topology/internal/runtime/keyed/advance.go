@@ -26,12 +26,13 @@ func (o *Operator) Advance(w record.Watermark, b *record.Batch) (p verb.Progress
 	if !o.ctx.Timed && o.ctx.Pace.TTL > 0 { // the wall clock must not expire the keys of a backlog
 		w.Time = min(w.Time, w.Front.Settled)
 	}
+	// State from an old release may have times that are off by the skew; see former_skew.go.
 	if o.skew.millis > 0 {
 		w = o.allowForSkew(w)
 	}
 	// If Kafka timestamps count for the TTL too, a key may be removed only once the front tells
 	// which timestamp the input has reached. After a restore only the watermark is known at first,
-	// so hold it back until then.
+	// so hold it back until then, at a time that passes only the initial rows of tables.
 	if o.bothTimes && w.Front.Written == record.NoTime {
 		w = w.HeldAt(record.Initial + 1)
 	}
@@ -47,6 +48,7 @@ func (o *Operator) Advance(w record.Watermark, b *record.Batch) (p verb.Progress
 	if p.Fired > 0 {
 		return verb.Progress{Watermark: record.NoWatermark(), Fired: p.Fired, More: true, Buffered: o.queue.Bytes()}, err
 	}
+	// The handler emits into o.out, which borrows the records of b for this call.
 	spare := o.out
 	o.out, o.outBytes = b.Records, 0
 	err = o.fireDue(b, w, &p)
@@ -70,12 +72,16 @@ func (o *Operator) Advance(w record.Watermark, b *record.Batch) (p verb.Progress
 
 // fireDue handles a part of the timers and records that may leave the queue. Once none is left, it
 // moves the records of a backlog that need wait no longer ahead of the timers, for the next part.
+//
+// An operator that settles need not wait for the watermark, and also takes the items that the front
+// has passed (settle.go). o.backlog is nil unless the operator sorts a backlog for a TTL.
 func (o *Operator) fireDue(b *record.Batch, w record.Watermark, p *verb.Progress) (err error) {
 	limit := o.limit(w)
 	if o.settles() {
 		limit = max(limit, o.settledLimit(w))
 	}
 	p.More, err = o.fireAll(b, o.queue, limit, &p.Fired, w)
+	// o.passed is a time before which all items have left. A full part may have stopped before limit.
 	if limit <= record.MaxTime {
 		o.passed = max(o.passed, min(limit, o.queue.Next()))
 	}
@@ -83,6 +89,8 @@ func (o *Operator) fireDue(b *record.Batch, w record.Watermark, p *verb.Progress
 		return err
 	}
 
+	// The queue sorts the records of one time by key. Put the results of the last such records back
+	// into their order of arrival, before the part is passed on; see ties.go.
 	o.backlog.ties.finish(o.out)
 	if !p.More {
 		p.More, err = o.backlog.overtake(o.releaseLimit(w.Front))
@@ -109,7 +117,8 @@ func (o *Operator) limit(w record.Watermark) int64 {
 	case !o.ctx.Timed:
 		w.Time = min(w.Time, o.newest)
 	}
-	// Held records are due whatever the watermark is.
+	// Held records (held.go) are due whatever the watermark is. They are queued before afterHeld,
+	// which lies before every event time.
 	return max(w.Time, o.afterHeld())
 }
 
@@ -129,7 +138,7 @@ func (o *Operator) ring(b *record.Batch, w record.Watermark, p *verb.Progress) (
 
 // fireAll handles the items of q whose time is before limit, and counts them in *fired. It also
 // handles later records of a backlog that backlog.mayLeave allows. It reports whether it has left
-// some items for the next part.
+// some items for the next part. mayLeave and isWithinTie report false for a nil o.backlog.
 func (o *Operator) fireAll(
 	b *record.Batch, q *queue.Queue, limit int64, fired *int, w record.Watermark,
 ) (more bool, err error) {
@@ -211,6 +220,7 @@ func (o *Operator) handle(stored []byte, it *queue.Item) (err error) {
 		c.setBy = stored
 		return o.handler.Timer(c, c.order[1:])
 	}
+	// The order of a record ends with a sequence number, which is no part of its origin (stored.go).
 	if len(c.order) <= sequenceSize {
 		return step.Fatal(errCorrupt)
 	}
@@ -232,6 +242,7 @@ func (o *Operator) handle(stored []byte, it *queue.Item) (err error) {
 		c.order = nil
 		o.restoreHeldOrigin(order)
 	}
+	// leave may queue the record again, at a later time. The handler then gets it at that time.
 	if o.backlog != nil {
 		if leaves, err := o.backlog.leave(c, &o.stored, it); !leaves {
 			return err

@@ -31,8 +31,9 @@ func countsBothTimes(paced *pace.Step, opts Options) bool {
 // CountsBothTimes reports whether Kafka timestamps count beside event times.
 func (o *Operator) CountsBothTimes() bool { return o.bothTimes }
 
-// kafkaTime returns the Kafka timestamp of r, or its event time if it has none. After a join, r has
-// the Kafka timestamp of either of its two records, so the result is at least the event time.
+// kafkaTime returns the Kafka timestamp of r, or its event time if it has none. After a join
+// (Pace.Joined), r has the Kafka timestamp of only one of its two records, which may be the earlier
+// one. The result is then raised to the event time.
 func (o *Operator) kafkaTime(r *record.Record) int64 {
 	written := r.KafkaTime()
 	if written <= 0 || o.ctx.Pace.Joined {
@@ -86,8 +87,9 @@ func (c *Call) Arrival(counted int64) (a Arrival) {
 	}
 
 	// A producer can set an old timestamp, so the wall clock is the safer bound for a record that
-	// may just have been written: the job has no backlog, or the timestamp is at most a day old.
-	// But final rows and sorted results must not depend on when the job has read a record.
+	// may just have been written: the job has no backlog, or the timestamp is at most a day (margin)
+	// old. But the wall clock is not used if the step's timers make rows final (Finalizes), or if it
+	// sorts all records (Ordered). Those results must not depend on when the job has read a record.
 	isRecent := o.watermark.Front.Current != record.NoTime || written >= o.now-margin
 	if isRecent && !o.ctx.Pace.Finalizes && !o.opts.Ordered {
 		written = o.now
@@ -101,6 +103,7 @@ func (c *Call) Arrival(counted int64) (a Arrival) {
 // IsFarBehind reports whether the record of the call has just arrived, outside a backlog, although
 // the sources have already read a time after t. State that expired at t may then be gone.
 func (c *Call) IsFarBehind(t int64) bool {
+	// A record that has waited in the queue is passed to the handler in op.stored.
 	front, waited := &c.op.watermark.Front, c.cause == &c.op.stored
 	return t < front.Greatest && front.Current != record.NoTime && !waited && !c.op.ctx.Pace.WithoutKafka
 }

@@ -49,7 +49,7 @@ type backlog struct {
 	// marks tells since which checkpoint records have been waiting.
 	marks barrierMarks
 	// end is the greatest place of a record that was queued as part of a backlog. Live records can wait
-	// too, but do not count here.
+	// too, but do not count here. Until the queue is past end, holdBack reports a backlog downstream.
 	end int64
 	// carrying is true while the queue may have carried records.
 	carrying bool
@@ -146,6 +146,8 @@ func (b *backlog) admitByTime(c *Call, r *record.Record) (now bool, err error) {
 		}
 	}
 
+	// The record only waits for the earlier records of its key. If its own place is after them all,
+	// their last place is enough, because items of one time and key leave in their order of arrival.
 	if last, waits := b.waiting.last(r.Key); waits {
 		return false, b.push(r, min(place, last))
 	}
@@ -160,6 +162,7 @@ func (b *backlog) admitByTime(c *Call, r *record.Record) (now bool, err error) {
 // has fired all timers. It counts no earlier than the wall clock, so that its final change follows
 // the backlog of the other inputs.
 func (b *backlog) inPresent(r *record.Record, around int64) int64 {
+	// A negative Source marks the result of a timer. horizon is the last time that is not in the future.
 	if r.Source < 0 && r.Due() > b.live.horizon() {
 		return max(around, b.live.horizon())
 	}
@@ -175,7 +178,7 @@ func (b *backlog) needsNoOrder(c *Call) (bool, error) {
 		return paced.Order == pace.Any, nil
 	}
 
-	end, err := b.expirer.ExpiresAt(c, 0)
+	end, err := b.expirer.ExpiresAt(c, 0) // verbs with AnyBetweenExpiries have only the side 0
 	if err != nil {
 		return false, err
 	}
@@ -214,6 +217,7 @@ func (b *backlog) push(r *record.Record, place int64) error {
 		b.op.call.NoteRenewed(behind)
 	}
 
+	// The time record.Beginning is reserved for held records, which b.waiting does not count.
 	place = max(place, behind, record.Beginning+1)
 	b.add(r, place)
 	return b.op.buffer(r, place, b.op.arrivalOrder(r))
@@ -325,6 +329,7 @@ func (b *backlog) overtake(before int64) (moved bool, err error) {
 // holdBack returns the watermark to send downstream. It lowers w to the earliest record that still
 // waits, and clears Front.Current while a backlog waits, so that later steps keep sorting too.
 func (b *backlog) holdBack(w record.Watermark) record.Watermark {
+	// No carried record is queued after carriedPlace; see carried.go.
 	b.carrying = b.carrying && b.op.queue.Next() <= carriedPlace
 	// Report a backlog, so that no live record overtakes the carried records in a later step.
 	if b.carrying {
@@ -336,7 +341,7 @@ func (b *backlog) holdBack(w record.Watermark) record.Watermark {
 		return w
 	}
 
-	w.Front.Written = b.op.unhandled()
+	w.Front.Written = b.op.unhandled() // lowered to the Kafka timestamps of the waiting records
 	// A record of the backlog still waits, and not only live ones. If the results feed the table of
 	// a lookup (Pace.Loads), that table is still loading.
 	if b.waiting.first <= b.end {

@@ -37,7 +37,9 @@ type Call struct {
 	resume []byte
 	// due replaces the due time of the results, unless it is record.NoTime.
 	due int64
-	// inOrder is true if the operator takes the record in the order of time.
+	// inOrder is true if the operator takes the record in the order of time. Only then can InOrder
+	// promise the handler that no earlier record of the key follows, so that it may drop the state
+	// that it keeps for such a record.
 	inOrder bool
 	// released is true if the record has stopped waiting although earlier records may still come:
 	// it left from the head of the queue while Front.Settled was behind Front.Released. One of

@@ -57,7 +57,9 @@ func (c *Call) UsedAt(t int64) int64 {
 	return t
 }
 
-// admitCarried queues a record that has its time from a clock that an edit has replaced.
+// admitCarried queues a record that has its time from a clock that an edit has replaced. While
+// b.carrying is set, the operator reports a backlog downstream, so that no live record overtakes
+// the carried ones in a later step.
 func (b *backlog) admitCarried(r *record.Record) error {
 	b.carrying = true
 	b.waiting.add(r, carriedPlace)

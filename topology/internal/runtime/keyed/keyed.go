@@ -137,6 +137,9 @@ type Operator struct {
 }
 
 // New returns the operator. The verb's state must include QueueTable.
+//
+// Only records take sequence numbers in the queue, and timers do not. So Queue.Sequenced tells
+// whether the restored queue may have records.
 func New(ctx *verb.Context, opts Options, h Handler) (*Operator, error) {
 	o := &Operator{
 		ctx: ctx, opts: opts, handler: h, validator: ctx.Validator(), watermark: record.NoWatermark(), newest: record.NoTime,
@@ -171,7 +174,8 @@ func New(ctx *verb.Context, opts Options, h Handler) (*Operator, error) {
 	switch {
 	// These operators use a restored queue as it is.
 	case err != nil, o.opts.Ordered, o.opts.Holds != nil:
-	// The operator sorts backlogs, or has restored records from when it did.
+	// The operator sorts backlogs, or has restored records from when it did. With Resumes, the stage
+	// Order before the operator has taken that work over.
 	case ctx.Pace.Sorts, ctx.Pace.Resumes && o.queue.Sequenced():
 		o.opts.Arrival = true
 		o.backlog, err = newBacklog(o)
@@ -228,6 +232,8 @@ func (o *Operator) ProcessPart(b *record.Batch, bytes int) (rest []record.Record
 		return nil, err
 	}
 
+	// The results go to b. If all records are handled, their cleared slice becomes the buffer for the
+	// next results. Otherwise the caller still needs it.
 	clear(in[:done])
 	if done < len(in) {
 		b.Records, o.out = o.out, nil
@@ -247,9 +253,13 @@ func (o *Operator) arriveAll(b *record.Batch, in []record.Record, done *int, byt
 		if o.ahead != nil && *done >= seen && !o.backlog.isSorting() {
 			seen = *done + o.ahead.Ahead(in[*done:])
 		}
+		// An operator that settles may have passed the record's due time. floor raises that time, and
+		// must precede the calls that read it.
 		if o.ctx.Timed && o.settles() {
 			o.floor(&in[*done])
 		}
+		// catchUp handles the queued items that precede the record, and sets o.bypass. passRun may then
+		// advance *done, but always leaves one record for arrive.
 		if o.isPresorted() {
 			if err := o.catchUp(b, in[*done:]); err != nil {
 				return err
@@ -347,7 +357,9 @@ func (o *Operator) Barrier(_ record.CheckpointID, b *record.Batch) (more bool, e
 	// that Operator.floor still raises earlier due times to that time after a restore.
 	if o.opts.Estimates || o.ctx.Timed && o.passed > o.watermark.Time && o.settles() {
 		o.storeClock(queue.Clock{Estimate: o.estimate()})
-	} else if o.ctx.Timed && o.queue.Ready() { // the watermark has caught up with the clocks
+	} else if o.ctx.Timed && o.queue.Ready() {
+		// Clocks that the watermark and the queue have passed need not be stored any longer. Ready is
+		// false while the queue still sorts in its items after a change of the key groups.
 		o.queue.DropClocks(min(o.watermark.Time, o.queue.Next()))
 	}
 	o.storeSlowest()

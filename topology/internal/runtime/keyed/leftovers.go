@@ -38,6 +38,9 @@ func OpenLeftovers(ctx *verb.Context) (*Leftovers, error) {
 func (l *Leftovers) Remain() bool { return !l.queue.Ready() || l.queue.Next() != record.EndOfTime }
 
 // Take moves the next records from the state to b, at most limit. Those of a key come in their order.
+//
+// The caller must take all records before it lets a barrier pass, because Take flushes the queue to
+// the state only after the last one.
 func (l *Leftovers) Take(b *record.Batch, limit int) error {
 	for !l.queue.Ready() {
 		if err := l.queue.Absorb(); err != nil {
@@ -57,7 +60,7 @@ func (l *Leftovers) Take(b *record.Batch, limit int) error {
 		b.Records = append(b.Records, r)
 	}
 
-	l.queue.Recycle(b)
+	l.queue.Recycle(b) // the records point into the queue's memory, which b now keeps until it is reset
 	if l.Remain() {
 		return nil
 	}

@@ -55,7 +55,8 @@ func (c *Call) stamp(timestamp, due int64) *record.Stamp {
 	return nil
 }
 
-// resultOriginBound returns the most bytes that appendResultOrigin adds.
+// resultOriginBound returns the most bytes that appendResultOrigin adds. The two must change
+// together, because stamp allocates only this many bytes for the origin.
 func (c *Call) resultOriginBound() int {
 	// btree.AppendTerminated at most doubles a text, and adds two bytes. Each origin also has one
 	// leading byte and four for the number of the result. The time of a timer takes eight.
@@ -70,7 +71,9 @@ func (c *Call) resultOriginBound() int {
 	return size + len(c.order)
 }
 
-// appendResultOrigin appends the origin of the next result.
+// appendResultOrigin appends the origin of the next result. c.cause is the record of the call, and
+// nil for a timer. For a timer from SetRecordTimer, c.setBy has the due time and the origin of the
+// record that set it.
 func (c *Call) appendResultOrigin(b []byte) []byte {
 	switch {
 	case c.cause != nil:

@@ -74,7 +74,8 @@ func (o *Operator) arriveOrdered(r *record.Record) error {
 	}
 	if o.bypass.active {
 		c.inOrder = true
-		// With NewValues, buffer drops the internal headers. The handler must see the same record here.
+		// With NewValues, no result copies an input record, so buffer drops the headers that Weir's
+		// steps add for each other. The handler must see the same record here.
 		if o.opts.NewValues {
 			r.Headers = record.PublicHeaders(r.Headers)
 		}
@@ -82,6 +83,7 @@ func (o *Operator) arriveOrdered(r *record.Record) error {
 			return err
 		}
 	}
+	// The order sorts the items of one time and key. Its first byte puts records before timers.
 	order := append(o.order[:0], recordClass)
 	if o.opts.SortKey != nil {
 		var err error
@@ -113,6 +115,7 @@ func (o *Operator) passRun(b *record.Batch, in []record.Record, done *int, bytes
 		r := &in[*done]
 		// The caller goes on with the record at which this loop stops, as one that bypasses the
 		// queue. So the loop passes r only if the next record meets the conditions of catchUp too.
+		// One of those is that a record with a key follows it, which is the one at *done+2.
 		if due := in[*done+1].Due(); due < o.watermark.Time || due >= next || in[*done+2].Key == nil {
 			return
 		}

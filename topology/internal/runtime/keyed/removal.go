@@ -60,7 +60,8 @@ type writes struct {
 }
 
 // unhandled returns the earliest Kafka timestamp of the records that are still unread in Kafka, or
-// that wait in the operator's queue.
+// that wait in the operator's queue. b.waiting (backlog.go) keeps the timestamps of the latter by
+// their places. earliest forgets those before the first place that can still be in the queue.
 func (o *Operator) unhandled() int64 {
 	written := o.watermark.Front.Written
 	if b := o.backlog; !b.isEmpty() {
@@ -74,7 +75,8 @@ func (o *Operator) unhandled() int64 {
 func (o *Operator) handled() int64 { return min(max(o.unhandled(), 0), o.now) }
 
 // hasBacklog reports whether the operator is still working through old records: the sources have not
-// caught up with Kafka, or records of a backlog still wait in the queue.
+// caught up with Kafka, or records of a backlog still wait in the queue. b.end is the last place
+// of such a record, so live records that wait after it do not count. isEmpty is true for a nil b.
 func (o *Operator) hasBacklog() bool {
 	b := o.backlog
 	return o.watermark.Front.Current == record.NoTime || !b.isEmpty() && b.waiting.first <= b.end
@@ -126,6 +128,9 @@ func (o *Operator) disorder() int64 {
 
 // noteWrite notes that a record changes the state now. t is the time from which its TTL runs, and
 // written is its Kafka timestamp. Only a record that is behind the wall clock matters.
+//
+// The note delays the removal of groups (Removable). It is therefore taken only with Pace.Retains,
+// which says that no step downstream depends on when exactly an expired group is removed.
 func (o *Operator) noteWrite(t, written int64) {
 	if lag := o.now - t; lag > sameTime && o.ctx.Pace.Retains {
 		w := &o.read.newer
@@ -144,6 +149,7 @@ func (o *Operator) Removable(t int64) int64 {
 		return t
 	}
 
+	// watermarkAt is the event time of a partition that lags far behind, or record.EndOfTime.
 	handled := o.handled()
 	limit := min(t, o.watermarkAt(handled, t))
 	for _, w := range [...]writes{o.read.older, o.read.newer} {
@@ -171,6 +177,8 @@ func (c *Call) GroupEnd(end int64) int64 {
 		return end
 	}
 
+	// expected is where the watermark must be for the group to leave, if Removable stays as far
+	// behind it as now. It is limited to one TTL after the present.
 	expected := min(c.Time+missing, c.op.now+c.op.ctx.Pace.TTL)
 	doubled := c.Time + max(c.Time-end, sameTime)
 	return max(expected, doubled)
@@ -182,6 +190,7 @@ func (c *Call) GroupEnd(end int64) int64 {
 // That time is normally since+ttl. But in a backlog of old records that have just reached Kafka,
 // the watermark gets there long before the row may leave, and the timer would fire in vain. It is
 // then set later, by a delay that grows with the span of times that the backlog has covered so far.
+// The delay never moves the timer beyond one TTL after the row reached Kafka.
 func (c *Call) FirstCheck(a Arrival, since, ttl int64) int64 {
 	o, r := c.op, &c.op.read
 	if !o.hasBacklog() {
@@ -216,7 +225,8 @@ func (c *Call) Stays(a Arrival, since, ttl int64) (next int64, stays bool) {
 	until, handled := cmp.Or(a.Latest, a.Timestamp, since)+ttl, o.handled()
 	if read := max(o.read.upTo, c.Time, handled-margin); a.Latest > 0 && read < until {
 		// Postpone the timer by distance. That grows with the row's age, so that a fast watermark fires
-		// few timers in vain, and shrinks as the job's reading approaches until.
+		// few timers in vain, and shrinks as the job's reading approaches until. slackOf, between a
+		// second and a minute, keeps it above zero.
 		remaining := min(float64(until-read)/float64(ttl), 1)
 		distance := int64(maxGrowth*remaining*float64(c.Time-since)) + slackOf(ttl)
 		return min(max(c.Time+distance, o.watermark.Time), until), true

@@ -58,7 +58,9 @@ func (f Rewrite) Redate(at int64, other func(verb.Entry) ([]byte, error)) verb.M
 	}, other)
 }
 
-// withTimes returns the value of a queued record with edited times. That value must be valid.
+// withTimes returns the value of a queued record with edited times. That value must be valid. It
+// begins with the progress of an interrupted call and the name of the source, which are copied. Six
+// varints follow.
 func withTimes(value []byte, edit func(*Times)) []byte {
 	d := reader{rest: value}
 	d.progress()
@@ -87,6 +89,7 @@ func Rewind(cursor []byte) verb.Migration {
 		switch emitted, stored := d.progress(); {
 		case d.failed:
 			return nil, errCorrupt
+		// This is a timer of SetFirst. It stays, with the empty value of one that was never resumed.
 		case string(order) == firstOrder:
 			return nil, nil
 		case stored != nil && isRecord(order):

@@ -96,7 +96,8 @@ func (t *waitTimer) timedOut(waits bool, front record.Front) bool {
 
 // floor makes a record with event time due no earlier than the items that have left the queue. It
 // does not change a due time that is one of the markers under "Special times" in doc.go, except for
-// record.Initial, which equals record.MinTime and is raised like any other time.
+// record.Initial, which equals record.MinTime and is raised like any other time. estimateOf returns
+// the time before which all items have left, in this attempt or, for the key group, in an earlier one.
 func (o *Operator) floor(r *record.Record) {
 	floor := o.estimateOf(o.ctx.Group(r))
 	if due := r.Due(); due >= floor || due < record.MinTime || due == unplaced {
@@ -118,23 +119,30 @@ func (o *Operator) floor(r *record.Record) {
 // progress returns the watermark to send downstream, given the received one. It is lowered so that
 // it does not pass the results that the items in the queue may still have. more is true if due
 // items remain for the next part.
+//
+// Watermark.HeldAt lowers the watermark and the whole front. Front.Pending lowers only Read and
+// Settled, so that later steps expect a result for that time. backlog.holdBack finally lowers w to
+// the earliest record that waits for a TTL.
 func (o *Operator) progress(w record.Watermark, more bool) record.Watermark {
 	next := o.queue.Next()
 	// Held records are queued just after record.Beginning (held.go), and all count as that time.
 	if next < o.afterHeld() {
 		next = min(next, record.Beginning)
 	}
+	// The remaining items may be initial rows of a table, which is not loaded until they have left.
 	w.Loading = w.Loading || more
 	switch {
 	// Due or held items remain, so the whole front waits for them too.
 	case more, next == record.Beginning:
 		w = w.HeldAt(next)
+	// The first item may yet have a result at its time. With TimersLag, timers have no results.
 	case o.ctx.Timed && !o.opts.TimersLag:
 		w.Time = min(w.Time, next)
 	}
 
 	switch {
 	// Some results come only when the watermark advances, so the front must not run ahead of it.
+	// That holds for a step such as a window (Pace.Closes), and for one that sorts without settling.
 	case o.ctx.Pace.Closes, o.opts.Ordered && !o.ctx.Pace.Settles:
 		w.Front = w.Front.Pending(w.Time)
 	case o.opts.Ordered:

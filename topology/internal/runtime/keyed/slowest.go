@@ -70,8 +70,12 @@ func (c *Call) NoteUse() {
 		Event: c.ownTime(), Written: min(written, o.now),
 		At: record.SourcePartition{Source: c.cause.Source, Partition: c.cause.Partition},
 	}
+	// A record with an old time may renew a group now. Note that, so that Operator.Removable holds
+	// back the removal of groups for a TTL.
 	o.noteWrite(c.Time, next.Written)
 
+	// A bulk load counts as continued only by a record before which no earlier one is expected any
+	// more (Front.Settled).
 	follows := next.At == s.At || isLoadedWith(*s, next) && c.Time <= o.watermark.Front.Settled
 	inFuture := next.Event > o.now+sameTime
 	// handled is the Kafka timestamp up to which the operator has handled all records.
@@ -106,6 +110,7 @@ func (o *Operator) storeSlowest() {
 	}
 
 	// A stored clock can only be raised, so first clear any earlier value that no longer applies.
+	// DropOthers also clears any skew but the one given, so it gets the current one (former_skew.go).
 	o.queue.DropOthers(o.skew.millis, stored)
 	if stored.Written > 0 {
 		o.storeClock(queue.Clock{Slowest: stored})

@@ -25,10 +25,12 @@ type waiting struct {
 	count int
 	// first is a lower bound: no waiting record has an earlier place.
 	first int64
-	// written tracks the earliest Kafka timestamp among the waiting records.
+	// written tracks the earliest Kafka timestamp among the waiting records. The Front.Written that
+	// the operator passes on must not exceed it.
 	written timestamps
 	// delay is the longest distance from a record's due time to its place. The two differ if the record
-	// waits behind an earlier offset with a later time.
+	// waits behind an earlier offset with a later time. The output watermark stays that far behind
+	// first, so that such a record's results are not late.
 	delay int64
 	// places has the greatest place for each hash of a key.
 	places map[uint64]int64
@@ -40,7 +42,8 @@ type waiting struct {
 	// then has the last waiting record of each key in each partition.
 	byArrival bool
 	tails     map[lane]tail
-	// shared is true if tails has entries for whole partitions.
+	// shared is true if tails has entries for whole partitions, because it has reached maxTails. Each
+	// record must then also stay behind the tail of its partition.
 	shared bool
 }
 

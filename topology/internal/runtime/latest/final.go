@@ -53,6 +53,7 @@ func (o *operator) Timer(c *keyed.Call, _ []byte) error {
 
 // end makes the result of the key final, and removes the key.
 func (o *operator) end(c *keyed.Call, stored []byte) (err error) {
+	// A result that is held for a replacement (replacements.go) must precede the final change.
 	if err := o.replacing.release(c); err != nil {
 		return err
 	}
@@ -70,7 +71,8 @@ func (o *operator) end(c *keyed.Call, stored []byte) (err error) {
 }
 
 // endOfWait returns the time that the watermark must pass before the key is removed. It is stored
-// under waitEntry in the key's index. Without that entry, the key need not wait.
+// under waitEntry in the key's index. Without that entry, the key need not wait, and the result is
+// the earliest time after record.Beginning, which package keyed uses for its held records.
 func (s *rows) endOfWait() (int64, error) {
 	value, found, err := s.index().Get([]byte{waitEntry})
 	switch {

@@ -94,6 +94,8 @@ func (o *operator) Ahead(records []record.Record) int {
 // ends as soon as no earlier change can arrive; see final.go.
 func (o *operator) Record(c *keyed.Call, r *record.Record) error {
 	o.rows.group, o.rows.key = c.Group, c.Key
+	// awaited is set if the result must be held until the rest of a replacement has arrived; see
+	// replacements.go. track must see the rows as they are before r is applied.
 	awaited, err := o.track(r)
 	if err != nil {
 		return step.Fatal(err)
@@ -103,7 +105,7 @@ func (o *operator) Record(c *keyed.Call, r *record.Record) error {
 	}
 
 	if change.IsFinal(r.Value) {
-		c.NoteFinal()
+		c.NoteFinal() // without event time, the key's timer would otherwise wait for a later record
 		if err := o.rows.waitUntil(c.Time); err != nil {
 			return step.Fatal(err)
 		}
@@ -144,6 +146,7 @@ func (o *operator) apply(c *keyed.Call, r *record.Record) error {
 	if err != nil {
 		return err
 	}
+	// The tag is an internal header with the time and the origin of the row; see tag.go.
 	t := takeTag(r)
 
 	was, err := o.remove(r, before, t.origin)

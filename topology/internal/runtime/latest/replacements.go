@@ -182,7 +182,7 @@ func (s *replacements) hold(p *replacement, result []byte) {
 func (s *replacements) pass(c *keyed.Call, r *record.Record, result []byte, awaited *replacement) {
 	if awaited != nil && s.bytes+len(result) < maxHeldBytes {
 		held := *r
-		held.Value, held.Side = result, 0
+		held.Value, held.Side = result, 0 // the side of the input record does not apply to a result
 		s.hold(awaited, keyed.AppendRecord(make([]byte, 0, replacementBytes+len(result)), &held, s.sources))
 		return
 	}
@@ -201,7 +201,8 @@ func (s *replacements) take(key []byte, p *replacement) (record.Record, error) {
 	return r, err
 }
 
-// release emits the held result of the call's key, if it has one.
+// release emits the held result of the call's key, if it has one. It is called before the key
+// becomes final, because no result may follow that.
 func (s *replacements) release(c *keyed.Call) error {
 	p := s.byKey[string(c.Key)].ifHeld()
 	if p == nil {
@@ -212,7 +213,8 @@ func (s *replacements) release(c *keyed.Call) error {
 	return err
 }
 
-// releasePart ends some replacements, and appends their results to b.
+// releasePart ends some replacements, and appends their results to b. Barrier calls it until more is
+// false. No record arrives in between, so each key in s.releasing is still in s.byKey.
 func (s *replacements) releasePart(b *record.Batch) (more bool, err error) {
 	if len(s.releasing) == 0 {
 		s.releasing = slices.Sorted(maps.Keys(s.byKey))

@@ -91,6 +91,10 @@ func takeTag(r *record.Record) tag {
 // of r, unless its old key has a time. That time then replaces the time of r, and an update that
 // leaves it unchanged keeps the old version. Otherwise renaming a shop, which updates the join
 // results of all its orders, could make an old order the latest.
+//
+// Capped and Of matter after an edit that changes where times come from. They keep a time of the
+// former clock from winning against newer rows: Capped for a time in the key, and Of for a record
+// that has waited since before the edit.
 func (t tag) version(c *keyed.Call, r *record.Record, was Version) Version {
 	v := NewVersion(r.Visible(), r.Offset)
 	switch {

@@ -29,7 +29,8 @@ func (v Version) sameTime(other Version) bool {
 	return bytes.Equal(v[1:timeBytes], other[1:timeBytes])
 }
 
-// NewVersion returns the version of a row.
+// NewVersion returns the version of a row. offset is -1 for a row without one. It is stored plus
+// one, so that such a row sorts first when the bytes are compared.
 func NewVersion(time, offset int64) (v Version) {
 	record.AppendTime(v[:0], time)
 	binary.BigEndian.PutUint64(v[timeBytes:], uint64(offset+1))

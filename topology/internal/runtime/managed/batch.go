@@ -34,7 +34,8 @@ func (s *Store) Horizon(first *invoke.Event) int64 {
 	}
 	// The state expires one TTL after its last use. That is the stored time entry.used, or the time
 	// of the first event if that event renews the TTL. The earlier of the two is safe in both
-	// cases.
+	// cases. entry.used does not count if the key has no state, or if it was measured on another
+	// clock before an edit. At used+TTL the state has already expired, hence the -1.
 	used, _ := s.ttlTime(first)
 	if first.State != nil && s.entry.clock == eventTTL {
 		used = min(used, s.entry.used)

@@ -40,7 +40,8 @@ type Input struct {
 	indexes    int
 }
 
-// InputOf returns the input of the operator that c compiles, which must set verb.Compiled.UsesIDs.
+// InputOf returns the input of the operator that c compiles. The operator must set
+// verb.Compiled.UsesIDs, or the flat_map operators upstream do not add their indexes to the origin.
 func InputOf(c *verb.Compiler) Input {
 	return Input{Shape: c.In, identified: c.Identified, indexes: c.Indexes}
 }

@@ -62,7 +62,9 @@ func NewState(c *verb.Compiler) *State {
 	return s
 }
 
-// TimeUse tells how the verb uses time.
+// TimeUse asks for the records as they arrive, because the operator sorts them itself if it needs
+// to (see Options). A TTL in the times of records also needs watermarks to remove state, and
+// OnArrivalWithExpiry has them estimated if the input has no event time.
 func (s *State) TimeUse() verb.TimeUse {
 	if s.ttlClock() == eventTTL {
 		return verb.OnArrivalWithExpiry
@@ -76,7 +78,10 @@ func (s *State) StoresRecords() bool { return s.Timed || s.Form == retryForm }
 // RetriesKeys reports whether the operator has the option retry.
 func (s *State) RetriesKeys() bool { return s.Form == retryForm }
 
-// Options returns the options of the keyed operator.
+// Options returns the options of the keyed operator. With event time, it sorts the records of each
+// key (Ordered). Alarms are wake-ups on the wall clock. The function makes all results, so queued
+// records need not keep their internal headers (NewValues). If the TTL goes by an estimated
+// watermark, checkpoints store the estimate, so that it does not fall at a restart (Estimates).
 func (s *State) Options() keyed.Options {
 	return keyed.Options{Ordered: s.Timed, Alarms: true, NewValues: true, Estimates: s.eventTTL().Estimated()}
 }

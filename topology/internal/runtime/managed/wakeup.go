@@ -54,7 +54,8 @@ type DueTimer struct {
 }
 
 // TimerBefore loads the key of r, and returns the first timer that fires before r. The name is empty
-// if there is none. The timer stays in the state unless the caller saves the key.
+// if there is none. The timer stays in the state unless the caller saves the key. Timers run on
+// event time if s.spec.Timed is true, and otherwise on the wall clock.
 func (s *Store) TimerBefore(c *keyed.Call, r *record.Record) (DueTimer, error) {
 	for {
 		if err := s.LoadAt(c, r, r.Due(), ""); err != nil {
@@ -81,8 +82,9 @@ func (s *Store) TimerBefore(c *keyed.Call, r *record.Record) (DueTimer, error) {
 			return DueTimer{Name: name, At: at, FiredAt: firedAt}, nil
 		}
 
-		// The input has ended, and takeTimer has dropped all timers of that time. Save that, and
-		// look at the next timer.
+		// After the end of the input, takeTimer drops a timer that another timer has set for a time
+		// after greatest, or such timers could fire forever. It has dropped all timers of this time.
+		// Save the key so that the next load does not bring them back, and look at the next timer.
 		if err := s.Save(); err != nil {
 			return DueTimer{}, err
 		}
@@ -108,7 +110,8 @@ func (s *Store) LoadAt(c *keyed.Call, r *record.Record, at int64, timer string) 
 	return s.Load(c)
 }
 
-// FinishWakeup handles a wake-up for which TimerBefore has found no timer, and saves the key.
+// FinishWakeup handles a wake-up for which TimerBefore has found no timer, and saves the key. A
+// wake-up for the TTL may remove the state. Wake needs no callback, because no timer is left to fire.
 func (s *Store) FinishWakeup(r *record.Record) error {
 	if err := s.Wake(r.Value, nil); err != nil {
 		return err

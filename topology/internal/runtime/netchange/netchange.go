@@ -38,9 +38,11 @@ type Options struct {
 	// after an edit. Such a row overwrites whatever the topic has for its key, which the step does
 	// not know. It has a negative record.Record.Source.
 	Backfills bool
-	// OutputsAhead is true if the topic may have rows from a checkpoint that has failed or was rolled back.
+	// OutputsAhead is true if the topic may have rows from a checkpoint that has failed or was
+	// rolled back. A change is then written even if its old and its new row are equal.
 	OutputsAhead bool
-	// Routed is true if each row of the table chooses its topic.
+	// Routed is true if each row of the table chooses its topic. Some changes of a key must then
+	// not be merged; see combine.
 	Routed bool
 	// Sources are the names of the job's sources, indexed by record.Record.Source.
 	Sources []string

@@ -39,6 +39,7 @@ func NewEvaluator(p *Plan) *Evaluator {
 		return &Evaluator{}
 	}
 
+	// The value of pair is empty but not nil, because expressions take nil for a tombstone.
 	e := &Evaluator{Plan: *p, pair: record.Record{Value: []byte{}}, seed: maphash.MakeSeed()}
 	for side, scope := range p.Sides {
 		e.sides[side] = scope.Frame(nil)
@@ -132,6 +133,7 @@ func (e *Evaluator) number(v row.Value) float64 {
 // overlaps all others, so that the join reports the same errors as without an index. A row with a
 // null bound can match nothing, so its span overlaps only the spans of such failures.
 func (e *Evaluator) spanOf(t Term, side uint8, r Row) span {
+	// The zero Term compares nothing. All rows get the same span, so that each can match any other.
 	if t.Low[side] == nil {
 		return span{}
 	}
@@ -166,7 +168,8 @@ type Change struct {
 // appendProbes appends the spans in which the other side has the rows that c concerns. These are
 // normally the spans of the old and the new row. For a single inequality, each span is extended to
 // infinity on the side of the matching values: with left.x > right.y, a left row matches every
-// smaller y. With Plan.OnlyCrossings, the span between the old and the new value suffices.
+// smaller y. With Plan.OnlyCrossings, a change of a right row matters only to the left rows that
+// begin or cease to match it, so the span between its old and its new value suffices.
 func (e *Evaluator) appendProbes(dst []span, t Term, c *Change) []span {
 	start := len(dst)
 	for _, version := range [2]Row{c.Old, c.New} {

@@ -152,7 +152,7 @@ func (ks *Keys) Full() bool { return ks != nil && ks.monitor.Full.Load() }
 
 // GiveUp is called when a try of the next event of k has failed. k is nil if the key is not held
 // yet. If no further try is allowed, GiveUp counts the event and returns the cause for on_error.
-// Otherwise it returns nil.
+// Otherwise it returns nil. It always does so for a nil k, because a policy has at least one pause.
 func (ks *Keys) GiveUp(k *Key, cause error) error {
 	if k.Tries() < len(ks.policy.pauses) {
 		return nil

@@ -57,6 +57,8 @@ func openSchedule(ctx *verb.Context, monitor *keyretry.Monitor) (*schedule, erro
 
 // takeAll empties the restored queue, and visits the key of each item.
 func (s *schedule) takeAll(visit func(record.KeyGroup, []byte) error) error {
+	// After a change of the number of key groups, the queue must first merge the restored items in,
+	// and Absorb does a part of that with each call. Pop is not allowed before.
 	for !s.queue.Ready() {
 		if err := s.queue.Absorb(); err != nil {
 			return err

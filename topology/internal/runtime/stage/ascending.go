@@ -8,7 +8,8 @@ import (
 // While a job catches up, a reader with a TTL sorts its input by due time. It must still get the
 // changes of each row in order. A table that takes its rows on arrival therefore stores the due
 // time of each row's last change, and gives no later change of that row an earlier due time. A
-// deleted key is remembered until the watermark has passed that time.
+// deleted key is remembered until the watermark has passed that time. rows.ascends is true for such
+// a table.
 
 // lastChange is the due time of the last change of a row, if the table has stored one.
 type lastChange struct {
@@ -53,7 +54,9 @@ func (h *rows) ascend(c *keyed.Call, r *record.Record, s *storedRow) {
 }
 
 // remove deletes the entry of a key without a row. It keeps the entry until keptUntil if the table
-// still needs it: to reject an older change by its offset, or to keep the due times ascending.
+// still needs it: to reject an older change by its offset (byOffset), or to keep the due times
+// ascending. A source with event time needs the former, because its changes come in the order of
+// their due times, while the highest offset of a partition must win.
 func (h *rows) remove(c *keyed.Call, s *storedRow) error {
 	if !h.byOffset && (!h.ascends || !s.changed.known) {
 		return h.table.Delete(c.Group, c.Key)

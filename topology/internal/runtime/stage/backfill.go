@@ -151,9 +151,11 @@ func (h *rows) scanPart() error {
 func (h *rows) scanKey(group record.KeyGroup, key []byte) (size int, err error) {
 	row, err := h.load(group, key)
 
-	// A listed key without a mark and without a row comes from Marker.List, and gets a deletion.
-	// The exception is a table that forgets final rows, for which Marker.List is never used. There,
-	// the row has become final since the scan began, and sinks must keep it.
+	// The restore also lists, without a mark, the keys that a former table has written to the sinks
+	// (Marker.List). If such a key has no row now, it gets a deletion, so that its old row does not
+	// stay in the output. The exception is a table that removes final rows from its state, as after a
+	// TTL (h.forgets). Marker.List is never used for it. There, a listed key without a row has become
+	// final since the scan began, and sinks must keep its row.
 	if err == nil && !h.forgets && !row.unscanned && row.emitted == nil {
 		h.scan.emit(group, key, &row)
 	}
@@ -202,7 +204,7 @@ func (s *scan) emit(group record.KeyGroup, key []byte, row *storedRow) {
 		r.Headers = []record.Header{s.dates.of(key, row).Header(s.out)}
 	}
 	// A scanned row precedes the live changes in each reader that sorts, by event time or for a
-	// TTL.
+	// TTL. In a table without event time, the earliest due time of a row is record.Initial.
 	if s.ctx.Timed { // this origin sorts before that of a preloaded change, which has the same due time
 		s.origin = btree.AppendTerminated(append(s.origin[:0], 0), key)
 		r.Stamp = s.stamps.New(record.Beginning, s.origin)

@@ -52,8 +52,11 @@ func (m *Marker) Add(e verb.Entry, emit func(verb.Entry) error) error {
 }
 
 // addRow marks or unmarks a stored row, and lists its key if it is marked. MarkRows marks only a
-// row that the stage has already emitted. MarkKeys keeps only the key, and drops even that if the
-// readers have no row for it and no unfinished backfill has marked it.
+// row that the stage has already emitted. Any other row will reach all readers as a normal change.
+//
+// MarkKeys keeps only the key and its date, so that the recomputed row does not look newer than it
+// is; see dates.go. It drops even those if no sink can have the key: the readers have no row for it,
+// and no unfinished backfill has marked it.
 func (m *Marker) addRow(e verb.Entry, emit func(verb.Entry) error) error {
 	row, err := readRow(e.Value)
 	switch {
@@ -75,7 +78,8 @@ func (m *Marker) addRow(e verb.Entry, emit func(verb.Entry) error) error {
 }
 
 // Seed gives a recomputed table, which starts empty and is filled by the scans upstream, a row that
-// those scans lack. Add must not get the same key.
+// those scans lack. That is the result of a final row, which has expired from the table upstream;
+// see action.KeepFinalRows. Add must not get the same key.
 func (m *Marker) Seed(group record.KeyGroup, key, value []byte, emit func(verb.Entry) error) error {
 	row := storedRow{version: noVersion, row: value, unscanned: true}
 	if err := emit(verb.Entry{Table: rowsTable, Group: group, Key: key, Value: row.append(nil)}); err != nil {

@@ -59,8 +59,11 @@ func (h *rows) applyBorrowed(c *keyed.Call, r *record.Record) error {
 	if before == nil && s.version != copiedVersion {
 		before = s.emitted
 	}
+	// emitted is the row that the readers have. unscanned means that a backfill has yet to send that
+	// row to its readers, which cannot be so if there is no row.
 	s.emitted, s.unscanned = before, s.unscanned && before != nil
 	r.Value, r.Side = after, 0
+	// With true, apply does not wait for further changes of the key with the same due time.
 	if err := h.apply(c, r, &s, true); err != nil || h.scan != nil {
 		return err
 	}
@@ -127,7 +130,7 @@ func (h *rows) rewind(r *record.Record) error {
 	}
 	r.Value, r.Side = after, 0
 
-	s, err := h.load(h.group(r), r.Key)
+	s, err := h.load(h.group(r), r.Key) // h.group also sets r.Group
 	if err != nil || s.version != copiedVersion {
 		return err
 	}

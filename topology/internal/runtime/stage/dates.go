@@ -34,9 +34,9 @@ func (d *Dates) Attach(stage verb.Operator) {
 }
 
 // datePartition saves space for a row that has a date but no version, as after an operator. Its
-// date is stored in the three numbers of the version, with this value as the partition. Release
-// 23b9540 ignores the versions of such rows, so it can still read them. Any other row has its date in
-// the extension; see extension.go.
+// date is stored in the three numbers of the version, with this value as the partition. Release 0.3.0
+// (commit 23b9540) ignores the versions of such rows, so it can still read them. Any other row has
+// its date in the extension; see extension.go.
 const datePartition = -2
 
 func (s *storedRow) dated() bool { return s.date != latest.Version{} }
@@ -83,8 +83,10 @@ func (h *rows) redate(c *keyed.Call, r *record.Record, s *storedRow) {
 		return
 	}
 
-	// VisibleTime gives the timestamp that the outputs show. Capped and Of keep a time from before an
-	// edit of the source's time from winning against later rows.
+	// VisibleTime gives the timestamp that the outputs show. If an edit has changed where the source
+	// takes its time from, an old time may lie far ahead, and would win against all later rows. So
+	// Capped limits the time in a key to c.Time, and Of makes the date precede all new ones if r has
+	// waited in the queue since before that edit.
 	switch time := h.dates.timeIn(c.Key); {
 	case time == 0:
 		s.date = latest.NewVersion(c.VisibleTime(max(r.Timestamp, c.Time)), r.Offset).Of(c)

@@ -32,13 +32,14 @@ func OpenChange(r *record.Record) (err error) {
 }
 
 // NewForgettingRows returns the stage Rows for an operator that declares rows final. The stage
-// removes such a row from its state.
+// removes such a row from its state, and tells no reader, so the readers keep their copies. It is
+// for a join whose rows expire without final: true. Other verbs with final rows get NewFinalRows.
 func NewForgettingRows(ctx *verb.Context) (verb.Operator, error) {
 	return newRows(ctx, &rows{forgets: true})
 }
 
 // NewFinalRows returns a stage Rows that removes final rows from its state, and sends its readers a
-// final change for each.
+// final change for each, so that they can free their state too.
 func NewFinalRows(ctx *verb.Context) (verb.Operator, error) {
 	return newRows(ctx, &rows{forgets: true, final: true})
 }
@@ -47,6 +48,8 @@ func NewFinalRows(ctx *verb.Context) (verb.Operator, error) {
 // backfill has not scanned the row yet, forget first sends it to the new readers, which would
 // otherwise never get it.
 func (h *rows) forget(c *keyed.Call, r *record.Record, s *storedRow) error {
+	// A row is pending while its change is held for further ones with the same due time. None can
+	// follow now.
 	s.pending = false
 	if !change.Same(s.emitted, s.row) {
 		if err := h.emit(c, r, s); err != nil {
@@ -57,7 +60,7 @@ func (h *rows) forget(c *keyed.Call, r *record.Record, s *storedRow) error {
 		h.scan.emit(c.Group, c.Key, s)
 	}
 	if h.final && s.row != nil {
-		h.ascend(c, r, s)
+		h.ascend(c, r, s) // the final change must not be due before the row's previous change
 		c.Emit(change.PackFinal(c.Batch, s.row), c.Time)
 	}
 	// A new row of the key must not be due before the last emitted change; see ascending.go. The

@@ -368,7 +368,7 @@ func (h *rows) save(c *keyed.Call, s *storedRow) error {
 
 // applyFromSource makes r the row of its key, unless the key has a newer one. A change whose Kafka
 // key is not its primary key goes to applyClaimed. Without event time, the version of a deleted key
-// is kept in h.deleted instead of the state.
+// is kept in memory, in h.deleted, because no watermark would tell when to remove it from the state.
 func (h *rows) applyFromSource(c *keyed.Call, r *record.Record, s *storedRow) error {
 	if h.prune != nil {
 		h.prune(c.Batch, r)
@@ -388,7 +388,7 @@ func (h *rows) applyFromSource(c *keyed.Call, r *record.Record, s *storedRow) er
 		return err
 	}
 	s.version, s.row, s.origins = next, row, copied
-	if newer {
+	if newer { // r has replaced the row without a claim, so any stored claims are out of date
 		s.claims = nil
 	}
 	h.noteOvertaken(c, r, s, newer)
@@ -401,8 +401,9 @@ func (h *rows) applyFromSource(c *keyed.Call, r *record.Record, s *storedRow) er
 
 // advance reports whether the change r is newer than the version v, and then sets v to that of r.
 func (h *rows) advance(c *keyed.Call, r *record.Record, v *version) bool {
-	// All preloaded changes have the same due time, so their timestamps order them. A negative
-	// offset tells that the key has had no change since the preloading.
+	// All preloaded changes have the same due time, so their timestamps order them. A version
+	// has a negative offset if the key is new, or if advanceByTimestamp has written it; see version.
+	// A real offset thus means that the key has already had a change that was not preloaded.
 	preloaded := c.Time == record.Beginning && v.offset < 0
 	if !h.byOffset || preloaded {
 		return h.advanceByTimestamp(r, v)
@@ -436,6 +437,10 @@ func (h *rows) replaces(c *keyed.Call, r *record.Record, s *version) bool {
 }
 
 // emit gives the readers the result of a step, unless a backfill will send them the row later.
+//
+// The order of the first two calls matters. admit may send the old row, with its old date, and may
+// mark the row as unscanned, which redate reads. redate runs even if nothing is emitted now,
+// because the scan later sends the row with its stored date.
 func (h *rows) emit(c *keyed.Call, r *record.Record, s *storedRow) error {
 	emits, err := h.scan.admit(c, s)
 	h.redate(c, r, s)

@@ -46,7 +46,9 @@ type State struct {
 	Timed bool `json:"timed,omitempty"`
 	// Changes is true if each buffered value holds the old and the new row of a table.
 	Changes bool `json:"changes,omitempty"`
-	// Pairs is true for the results of a regular join, whose columns may change.
+	// Pairs is true for the results of a regular join. If an edit changes their columns, the restore
+	// converts the stored rows, whereas most derived tables are computed again. Such rows may also
+	// expire without a message to the readers.
 	Pairs bool `json:"pairs,omitempty"`
 	// Final is true if the stage Rows emits final changes: a row whose TTL has ended leaves the
 	// stage, but stays in the results. Release 23b9540 could not continue from such state. It does
@@ -149,7 +151,8 @@ func (s *State) CompareIn(terms scriptnames.Terms, stored verb.State) verb.Compa
 	return verb.Comparison{}
 }
 
-// NewOrder returns the operator of the stage Order.
+// NewOrder returns the operator of the stage Order. Passes lets the keyed operator emit records
+// that are sorted already without calling the handler, so the handler must do nothing else.
 func NewOrder(ctx *verb.Context) (verb.Operator, error) {
 	return keyed.New(ctx, keyed.Options{Ordered: true, Passes: true}, pass{})
 }

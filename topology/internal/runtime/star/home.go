@@ -15,7 +15,8 @@ import (
 // until no result is left, and then Parts, which returns the bytes to store beside the result row.
 // Home belongs to one goroutine.
 type Home struct {
-	joins   []Join
+	joins []Join
+	// sources has the names of the job's sources, because a queued record stores its source by name.
 	sources []string
 	// wide and rest build the two rows that are stored for a fact, in its entry. The row wide has
 	// the columns of the result, and rest has the other columns that the joins use.
@@ -30,7 +31,9 @@ type Home struct {
 	waiting map[string]*waits
 	spare   []*waits
 
-	// key, entry and waits belong to the current record. listed is true if waiting has those waits.
+	// key, entry and waits belong to the current record. entry is the stored state of its fact: the
+	// two rows, and for each join a link, which has the foreign key and whether it has a match.
+	// listed is true if waiting already has those waits, so that Parts need not add them.
 	key    []byte
 	entry  entry
 	waits  *waits
@@ -61,7 +64,8 @@ type builder struct {
 	// chosen is scratch memory for the places that one call of build uses.
 	fresh, stored []Column
 	chosen        []Column
-	// The last row stays valid while the next is built.
+	// buf and spare take turns. One record can apply several versions, and the row that was built
+	// last is then an input of the next build, which must not overwrite it.
 	buf, spare []byte
 }
 

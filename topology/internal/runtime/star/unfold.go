@@ -57,6 +57,7 @@ func (c *Checkpoint) Unfold(step string) keyed.Entries {
 	i := c.Index(step)
 	switch step {
 	case c.Home():
+		// Keep the results, and drop what home stores beside them (the parts; see the type entry).
 		return stage.WithoutParts(c.Stored(step))
 	case c.Joins[i].Name + stepname.Rows:
 		return func(visit func(verb.Entry) error) error {
@@ -99,6 +100,8 @@ type fact struct {
 // columns, and is valid during the call.
 func (c *Checkpoint) facts(n int, columns []Column, visit func(*fact) error) error {
 	e := entry{links: make([]link, len(c.Joins))}
+	// Home stores the columns in two rows, entry.wide and entry.rest. storedAs tells for each column
+	// which of these inputs has it.
 	columns = c.storedAs(columns)
 	inputs := []input{{width: len(c.results())}, {width: len(c.rest())}}
 	f := fact{links: e.links}
@@ -121,8 +124,9 @@ func (c *Checkpoint) facts(n int, columns []Column, visit func(*fact) error) err
 	})
 }
 
-// unfoldJoin visits the entries of join i, sorted by the names of their tables. ReferrersTable is
-// made from home, and all other tables are passed on as stored.
+// unfoldJoin visits the entries of join i, sorted by the names of their tables, which is the order
+// in which a restore reads the entries of any stored step. ReferrersTable is made from home, and
+// all other tables are passed on as stored.
 func (c *Checkpoint) unfoldJoin(i int, visit func(verb.Entry) error) error {
 	tables := func(wanted func(table string) bool) error {
 		return c.Stored(c.Joins[i].Name)(func(e verb.Entry) error {

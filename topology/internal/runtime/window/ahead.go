@@ -32,6 +32,7 @@ func (h *fixed) Ahead(records []record.Record) int { return h.warm(h.cells, reco
 // Ahead implements step.Ahead. It prefetches the packs of the first records. A pack is the entry
 // that holds the panes of one key (pack.go). A pane that does not fit there has an entry of its own
 // in cellsTable. Those entries are prefetched too if a record has needed one since the last call.
+// The packs must come last, because keyOf has only the keys of the last call of warm.
 func (h *packed) Ahead(records []record.Record) int {
 	if h.usedCells {
 		records, h.usedCells = records[:h.fixed.Ahead(records)], false
@@ -67,7 +68,8 @@ func (h *fixed) warm(table verb.Table, records []record.Record, named bool) int 
 	return table.Warm(a.shadows[:len(records)], func(r *record.Record) record.KeyGroup { return r.Group })
 }
 
-// keyOf returns the key of the cell of r, which is one of the records of the last Ahead.
+// keyOf returns the key of the cell of r, or of its pack for hopping windows. r must point to one of
+// the records of the last Ahead, or keyOf panics.
 func (a *lookahead) keyOf(r *record.Record) []byte {
 	for &a.records[a.next] != r {
 		a.next++

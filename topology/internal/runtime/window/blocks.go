@@ -16,8 +16,9 @@ import (
 // The tree of a key is the B+ tree in the state that has its sealed panes. Pane.Last is the number
 // of the last window in which a pane counts.
 
-// CellMerger is a Contents whose Merge accepts one cell for several sealed panes of a key.
-// newBlockCache tests for it. Other contents get no blocks, so their panes are merged one by one.
+// CellMerger is a Contents that can combine the cells of several sealed panes of a key into one cell,
+// which its Merge then accepts in their place. newBlockCache tests for this interface. Other contents
+// get no blocks, so their panes are merged one by one.
 type CellMerger interface {
 	// MergeCells adds src to dst, which it may overwrite. The caller owns the result.
 	MergeCells(dst, src []byte) ([]byte, error)
@@ -27,14 +28,16 @@ const (
 	// A block of the lowest level covers 1<<blockBits values of Pane.Last. A block of any other
 	// level covers that many blocks of the level below.
 	blockBits = 3
-	// minBlocked is the number of panes in a tree from which its key gets blocks.
+	// minBlocked is the number of panes in a tree from which its key gets blocks. With fewer, blocks
+	// would take memory and save few merges.
 	minBlocked = 32
 	// The blocks of one operator in one subtask may take between these numbers of bytes.
 	leastBlockBytes, mostBlockBytes = 1 << 20, 64 << 20
 	// keyOverhead and blockOverhead estimate the memory besides the cells.
 	keyOverhead, blockOverhead = 128, 64
 	// pauseScans is how many times build declines to give a key blocks after the cache has exceeded
-	// its limit.
+	// its limit. Without a pause, each closing window would scan a tree to build blocks that are
+	// dropped again at once.
 	pauseScans = 64
 )
 
@@ -110,6 +113,7 @@ func (b *blockCache) build(key []byte, tree *btree.Tree, window int64, panes int
 			return false, errCorrupt
 		}
 		err := b.add(key, p.Last, e.Value)
+		// add sets b.pause if it has dropped the key's blocks for lack of memory, which ends the scan.
 		return b.pause == 0, err
 	})
 }

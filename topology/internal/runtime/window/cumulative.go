@@ -18,9 +18,13 @@ import (
 //
 // The total is stored like a pane. Its range of windows begins at stepZero, the number before the
 // period's first window, so no real pane has the same name.
+//
+// The embedded store has one current pane, h.pane, whose state key is h.key. choose selects it, and
+// cell, merge and remove act on it. merge hands its cell to the contents for the next emitted row.
 type cumulative struct {
 	*fixed
-	// closed is the pane that is being moved, and closedCell is a copy of its cell.
+	// closed is the pane that is being moved, and closedCell is a copy of its cell. Both are kept here
+	// because the pane is deleted, and the total becomes the current pane, before the move.
 	closed     Pane
 	closedCell []byte
 }
@@ -39,7 +43,7 @@ func (h *cumulative) Timer(c *keyed.Call, tag []byte) (err error) {
 	}
 	h.choose(c, stepZero(window), last)
 	if window == last {
-		err = h.remove(true)
+		err = h.remove(true) // true merges the total into the row before it is deleted
 	} else if err = h.merge(); err == nil {
 		err = h.setStepTimer(c, window+1, last)
 	}
@@ -83,6 +87,7 @@ func (h *cumulative) closeStep(c *keyed.Call, window, last int64) error {
 	if err == nil && replacement != nil {
 		err = h.cells.Put(c.Group, h.key, replacement)
 	}
+	// If the total existed, the timer of the window is already set. Fatal returns nil for nil.
 	if err != nil || found {
 		return step.Fatal(err)
 	}

@@ -51,8 +51,11 @@ func (s *store) noteCut(first int64) {
 }
 
 // admit reports whether the row of a window may be written, and counts it if its input is
-// incomplete. The top of this file has the rules. With the option until, a window has only an end
-// (until.go), so its records are assumed to reach back by s.longestWait.
+// incomplete. The top of this file has the rules.
+//
+// With the option until (until.go), the true start of a window is unknown, and start is only its last
+// millisecond. The window is therefore skipped only if it lies wholly at or before Skipped. Otherwise
+// its records are assumed to reach back by s.longestWait, and that estimate can only make it partial.
 func (s *store) admit(c *keyed.Call, start, end int64) bool {
 	cut := s.ctx.Cutoff
 	if cut == nil {

@@ -52,12 +52,15 @@ func newFixed(s store, o Options) (h *fixed, err error) {
 	return h, err
 }
 
-// Record implements keyed.Handler.
+// Record implements keyed.Handler. It adds the record to its pane. h.pane is the current pane, and
+// h.choose sets it together with h.key, the key of its cell. In the usual case that key is not
+// encoded again, because h.ahead has computed it to prefetch the cell.
 func (h *fixed) Record(c *keyed.Call, r *record.Record) error {
 	if r.Value == nil {
 		return nil
 	}
 	s := h.grid.windowsOf(r.Timestamp)
+	// Count a notice if the first window will be skipped for its incomplete input; see cutoff.go.
 	h.noteCut(s.opens)
 	// A record that is due at or after the end of its first window is late for that window.
 	if h.provisional || c.Time >= s.closes {
@@ -149,6 +152,7 @@ func (h *fixed) Timer(c *keyed.Call, tag []byte) error {
 	if h.sealed != nil {
 		return h.seal(c)
 	}
+	// With true, remove first merges the pane into the result that emitWindow emits.
 	if err := h.remove(!h.provisional); err != nil || h.provisional {
 		return err
 	}
@@ -197,8 +201,8 @@ func (h *fixed) setWindowTimer(c *keyed.Call, window int64) error {
 //
 // Merging all panes again for each window is slow if a key has many. So h.blocks may cache blocks,
 // which are runs of the key's later panes that are already merged. The scan then stops where the
-// blocks begin, and merges them in place of the remaining panes. If the key has no blocks, build
-// creates them for the next window, provided that enough panes remain.
+// blocks begin (firstBlocked), and merges them in place of the remaining panes. If the key has no
+// blocks, build creates them for the next window, provided that enough panes remain.
 func (h *fixed) mergeTree(c *keyed.Call, window int64) (more bool, err error) {
 	p, tree, dropped := &h.pane, h.sealed.SelectKey(c.Group, c.Key, nil), false
 	p.Group, p.Key = c.Group, c.Key

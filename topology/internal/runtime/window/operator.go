@@ -81,6 +81,8 @@ func (o *Options) Form() int {
 }
 
 // Ordered reports whether the operator buffers its input records and processes them by due time.
+// Sessions need that order because a key keeps only one open session. Provisional rows need it
+// because each shows the records up to its own, and would otherwise depend on the order of arrival.
 func (o *Options) Ordered() bool { return o.Sessions() || o.Provisional }
 
 // New returns the operator. Its state must include [Options.Tables].
@@ -100,11 +102,14 @@ func New(ctx *verb.Context, o Options, contents Contents) (verb.Operator, error)
 	case o.Merges():
 		handler, err = newPacked(s, o)
 	default:
+		// These are tumbling windows, and any fixed windows with provisional rows. For provisional
+		// rows, each window has a pane of its own, so there is nothing to merge.
 		handler, err = newFixed(s, o)
 	}
 	if err != nil {
 		return nil, err
 	}
+	// NewValues: no result is a copy of an input record, so queued records need no internal headers.
 	return keyed.New(ctx, keyed.Options{Ordered: o.Ordered(), NewValues: true}, handler)
 }
 
@@ -184,7 +189,8 @@ func (s *store) remove(merge bool) error {
 }
 
 // emit emits the result of the merged panes for the window [start, end). at becomes its event time.
-// Nothing is emitted if the source has skipped records of the window; see cutoff.go.
+// Nothing is emitted if the source has skipped records of the window; see cutoff.go. Result must
+// be called even then, or the merged panes would become part of the next result.
 func (s *store) emit(c *keyed.Call, start, end, at int64) error {
 	value, err := s.contents.Result(c, start, end)
 	if err != nil {

@@ -9,8 +9,8 @@ import (
 // A hopping window keeps the panes of a key together in one entry, its pack; see pack.go. A pane
 // can also be stored outside the pack: in cellsTable while it still gets records, and afterwards in
 // the key's B+ tree in sealedTable. The operator looks for such panes only if the header of the pack
-// says that there are some. So a conversion of stored state uses this file to make a pack for a key
-// that has none.
+// says that there are some. State from releases up to 0.4.0 has no packs, so all its panes would be
+// missed. Package panes converts such state at a restore, and uses this file to make the packs.
 //
 // Windows are numbered. Pane.First and Pane.Last are the first and the last window of a pane.
 
@@ -21,7 +21,8 @@ type Outside struct {
 	Key []byte
 	// CellsUntil is the greatest Pane.First of the panes that still get records, and TreeUntil is the
 	// greatest Pane.Last of all panes. They go into the header of the pack, and tell the operator up to
-	// which window it must look for panes outside.
+	// which window it must look for panes outside. TreeUntil covers the panes that still get records
+	// too, because they move into the tree when they are sealed.
 	CellsUntil, TreeUntil int64
 }
 
@@ -49,6 +50,7 @@ func OutsideOf(e verb.Entry) (*Outside, error) {
 	if err != nil || len(sealed) == 0 {
 		return nil, err
 	}
+	// The panes of a leaf are sorted by Last, so the final one has the greatest.
 	if !p.readSealedKey(sealed[len(sealed)-1].Key) {
 		return nil, errCorrupt
 	}
@@ -65,7 +67,8 @@ func (o *Outside) Include(other *Outside) {
 	o.TreeUntil = max(o.TreeUntil, other.TreeUntil)
 }
 
-// Pack returns the pack of a key that has only these panes.
+// Pack returns the pack of a key that has only these panes. It is a header without panes. Packs
+// share sealedTable with the trees.
 func (o *Outside) Pack() verb.Entry {
 	k := make(pack, packHeader)
 	k.setHeader(o.CellsUntil, o.TreeUntil)

@@ -22,6 +22,8 @@ import (
 // all panes of its key.
 type packed struct {
 	*fixed
+	// packs is the table that also holds the trees (fixed.sealed). So h.sealed.Splice, which replaces
+	// a range of bytes in any entry of that table, serves to edit a pack too.
 	packs verb.Table
 	// sealedBytes is the size above which a pack gives its sealed panes to the tree.
 	sealedBytes int
@@ -64,6 +66,8 @@ func (h *packed) Record(c *keyed.Call, r *record.Record) (err error) {
 	s, p := h.grid.windowsOf(r.Timestamp), &h.pane
 	h.noteCut(s.opens) // counts the record if its first window is skipped for lack of earlier input
 	p.Group, p.Key, p.First, p.Last = c.Group, c.Key, s.first, s.last
+	// A record that is due at or after the end of its first window is late for that window. It still
+	// counts in those of its windows that are open.
 	if c.Time >= s.closes {
 		p.First, err = h.reportLate(c, r, s)
 		if err != nil || p.First > p.Last {
@@ -73,6 +77,7 @@ func (h *packed) Record(c *keyed.Call, r *record.Record) (err error) {
 	if err := h.contents.Read(c, r); err != nil {
 		return err
 	}
+	// Ahead has already built the key of the record's pack, in order to prefetch it (ahead.go).
 	return step.Fatal(h.addToPack(c, h.ahead.keyOf(r)))
 }
 

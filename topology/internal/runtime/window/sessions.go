@@ -52,6 +52,9 @@ func (h *sessions) Record(c *keyed.Call, r *record.Record) error {
 		return nil
 	}
 
+	// c.Time is the record's due time. It equals the event time, or is later if the record was behind
+	// the watermark. Should it be earlier, the record counts at its due time, so a session never ends
+	// more than one gap after the time up to which the key has been processed.
 	t := min(r.Timestamp, c.Time)
 	if late, err := h.isLate(c, t); err != nil {
 		return err

@@ -21,8 +21,9 @@ import (
 // The tables. A change of their layout needs a new format version (Options.Form) in the state of
 // each verb with windows.
 const (
-	// cellsTable has the cell of each pane that still gets records. The suffix of the composite key
-	// is the pane's name: its range of windows, as written by Pane.AppendName.
+	// cellsTable has the cell of each pane that still gets records, unless the pane is in a pack. The
+	// suffix of the composite key is the pane's name: its range of windows, as written by
+	// Pane.AppendName.
 	cellsTable = "windows"
 	// sealedTable has a B+ tree for each key, which maps appendSealedKey to the cell of a sealed
 	// pane. It also has the pack of each key, an entry with several panes; see pack.go.
@@ -76,7 +77,8 @@ func readBounds(stored []byte) (start, end int64, err error) {
 type RenderFunc func(dst, stored []byte) ([]byte, error)
 
 // Tables returns the tables of the operator. "weir state" shows each cell with render, and buffered
-// records as input describes them.
+// records as input describes them. The window tables are Unchecked, which saves hashing the key of
+// each write. In return, the handlers must wrap the errors of these tables with step.Fatal.
 func (o *Options) Tables(input keyed.Values, render RenderFunc) []verb.TableSpec {
 	r, queue := o.renderer(render), keyed.QueueTable(keyed.Input{Values: input})
 	tables := []verb.TableSpec{queue, {Name: cellsTable, Keys: verb.CompositeKeys, Unchecked: true, Render: r.named}}

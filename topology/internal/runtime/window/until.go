@@ -36,6 +36,8 @@ func NewUntil(ctx *verb.Context, end verb.Expression, contents Contents) (verb.O
 	if err != nil {
 		return nil, err
 	}
+	// NewValues declares that no result is a copy of an input record, so queued records need not keep
+	// their internal headers.
 	return keyed.New(ctx, keyed.Options{NewValues: true}, &until{windows: windows, end: ctx.Program(end)})
 }
 
@@ -60,8 +62,9 @@ func (h *until) Record(c *keyed.Call, r *record.Record) error {
 	if end.Kind() != row.IsInt || end.Int() < -record.MaxTime || end.Int() > record.MaxTime {
 		return fmt.Errorf("until %s is not a time, expected an integer of epoch milliseconds", h.end.Source())
 	}
-	// These windows have no known start, so store.admit uses the longest wait as their length when
-	// it decides whether a window may lack input.
+	// store.admit reports a window as partial if it may have had records from before the start of a
+	// source; see cutoff.go. These windows have no known start, so it takes longestWait, the greatest
+	// distance from a record to its end, as their length.
 	h.windows.longestWait = max(h.windows.longestWait, end.Int()-1-r.Timestamp)
 	return h.windows.addToOpen(c, r, h.windows.grid.windowsOf(end.Int()-1))
 }

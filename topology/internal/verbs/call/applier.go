@@ -71,7 +71,7 @@ func newApplier(ctx *verb.Context, s *settings, a *application) (_ verb.Async, e
 	if s.local != nil {
 		o.dispatcher, err = newLocalDispatcher(ctx, s, o)
 	} else {
-		o.dispatcher, err = newDispatcher(ctx, s, o, false)
+		o.dispatcher, err = newDispatcher(ctx, s, o, false) // not keyed: one entry per item
 	}
 	return o, err
 }
@@ -94,6 +94,7 @@ func (o *applier) take(_ *record.Batch, r *record.Record) (keep bool, err error)
 		o.resultBytes += len(a.result)
 	} else if arguments != nil {
 		a.awaited = o.all[o.sent%len(o.all)]
+		// The hold of the lane's item, 0, is never read. Advance uses the holds in o.queue.
 		a.awaited.backlog.add(&record.Record{Value: arguments, Offset: o.released + int64(len(o.answers))}, nil, 0)
 		o.sent++
 	}
@@ -152,6 +153,8 @@ func (o *applier) apply(e *entry, outcome *service.Outcome) error {
 	case len(outcome.Results) > 1 && !o.list:
 		return outcomeError{fmt.Errorf("a scalar function has %d results, expected at most one", len(outcome.Results))}
 	}
+	// Only the checks of convert matter here: the results must keep to the limits on their number and
+	// size, and must name no branch.
 	if err := convert(&o.effects, outcome, nil); err != nil {
 		return err
 	}
@@ -205,7 +208,8 @@ func jsonList(results []service.Result) []byte {
 // queue whose answers are complete.
 func (o *applier) Poll(b *record.Batch) (worked bool, err error) {
 	// While the first record waits, the other lanes must not pile up results without a limit. So
-	// beyond a size, only the lane of the first record may start calls.
+	// beyond a size, only the lane of the first record may start calls. resultBytes counts only the
+	// results in answers, so answers is not empty then.
 	o.only = nil
 	if o.resultBytes > service.MaxReplyBytes {
 		o.only = o.answers[0].awaited
@@ -230,7 +234,8 @@ func (o *applier) Poll(b *record.Batch) (worked bool, err error) {
 	return worked || n > 0, nil
 }
 
-// release appends r with its result to b, or applies on_error. A rejected row leaves its table.
+// release appends r with its result to b, or applies on_error. Over a table, a rejected row becomes
+// a tombstone, since the result of the key's previous row would otherwise stay in the output.
 func (o *applier) release(b *record.Batch, r *record.Record, a answer) error {
 	out, err := o.newRow(r)
 	if err != nil {
@@ -281,7 +286,8 @@ func (o *applier) Advance(w record.Watermark, _ *record.Batch) (verb.Progress, e
 func (o *applier) Waiting() int { return len(o.answers) }
 
 // Full implements verb.Async. The queue has limits of its own, because finished records stay in it
-// for as long as an earlier record waits for its call.
+// for as long as an earlier record waits for its call. Like the backlogs, it may hold the records
+// and the bytes of two calls for each lane.
 func (o *applier) Full() bool {
 	return o.Waiting() >= o.capacity() || o.queue.bytes+o.resultBytes >= 2*o.lanes*service.MaxCallBytes ||
 		o.dispatcher.Full()

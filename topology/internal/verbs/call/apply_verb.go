@@ -81,6 +81,7 @@ func compileApply(c *verb.Compiler, functions []invoke.Function) verb.Compiled {
 		c.Errorf(section, "the input has %v, which have no fields; put a map with named fields before it", &c.In)
 		return verb.Compiled{}
 	}
+	// The stage Rows stores one result for each key, so rows that shared a new key would collide.
 	if c.In.Table && c.HasKey {
 		c.Errorf(section, "cannot give a table another key; remove key, or put last_row before it")
 	}
@@ -97,6 +98,9 @@ func compileApply(c *verb.Compiler, functions []invoke.Function) verb.Compiled {
 	compiled := verb.Compiled{
 		Does:   args.Describe("apply", verb.Arg{Items: described}),
 		Output: &verb.Output{Edits: []verb.Edit{a.result}}, Async: true,
+		// The function may keep no state, so a second call counts as having no further effect
+		// (Idempotent), although it may return another result (Nondeterminism). Over a table, a
+		// rejection is not clean, because it emits a tombstone that deletes the key's old result.
 		Traits: verb.Traits{
 			Label:   "function",
 			Results: verb.OneAtMost, Idempotent: true, RejectsCleanly: !c.In.Table, OpaqueValues: true,
@@ -125,7 +129,7 @@ func resultEdit(c *verb.Compiler, section verb.Arg) verb.Edit {
 	into := section.Get("into")
 	path, err := edit.ParsePath(into.Text)
 	if err == nil {
-		err = edit.Check(&c.In, path, false)
+		err = edit.Check(&c.In, path, false) // the field need not exist yet
 	}
 	if err != nil {
 		c.Errorf(into, "%v", err)

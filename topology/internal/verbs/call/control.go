@@ -19,7 +19,8 @@ import (
 // call. The verb call makes none, because sending one of its events again may have side effects.
 
 // A control, which is the input of the control calls, has the arguments of at most controlEvents
-// events. Those of one event take at most maxControlBytes.
+// events. That is the number of failures in a row that make the breaker in policy.go suspect the
+// service. The arguments of one event take at most maxControlBytes.
 const controlEvents, maxControlBytes = outageEvents, 64 << 10
 
 // controller is a handler that allows control calls. The dispatcher tests for this interface, and
@@ -48,6 +49,7 @@ func (c control) passes(ctx context.Context, client transport, beside *service.C
 			return false
 		}
 		for i := range reply.Outcomes {
+			// Each entry of a control call has one event.
 			t.add(&entry{count: 1}, &reply.Outcomes[i])
 		}
 	}
@@ -99,6 +101,8 @@ func (s *samples) add(arguments []byte) {
 // records, in the hope that those are good.
 func (o *applier) control(l *lane) (c control) {
 	for i := range l.request.entries {
+		// An item has only the arguments. Its Offset is the serial number of its record in o.queue,
+		// from whose front o.released records have been removed.
 		waiting := &o.queue.items[l.request.entries[i].first.record.Offset-o.released].record
 		if o.ctx.DeadLetters == nil || !o.ctx.DeadLetters(waiting.Source) {
 			return nil

@@ -37,7 +37,7 @@ type Enricher interface {
 	// Known returns the answer for key if the Store need not be asked, and otherwise nil.
 	Known(key []byte, now time.Time) []byte
 	// Learn offers a fetched answer for caching. The parameter asked is a time before the fetch
-	// began.
+	// began. The age of a cached answer counts from then, so a slow fetch cannot make it look fresh.
 	Learn(key, answer []byte, asked time.Time)
 	// Emit appends the results of r to dst, with their values in b. Its error ends the attempt.
 	Emit(dst []record.Record, b *record.Batch, r *record.Record, answer []byte) ([]record.Record, error)
@@ -69,6 +69,7 @@ func NewFetcher(store Store, limits FetchLimits) *Fetcher {
 func (f *Fetcher) New(ctx *verb.Context, e Enricher) (_ verb.Async, err error) {
 	o := &fetching{enricher: e}
 	o.Each = ctx.Each(verb.Func(o.arrive))
+	// The lanes are not keyed, so each entry of a request has exactly one event.
 	if o.dispatcher, err = newLanes(ctx, &f.settings, o, false); err != nil {
 		return nil, err
 	}
@@ -128,11 +129,12 @@ func (o *fetching) arrive(_ *record.Batch, r *record.Record) (keep bool, err err
 		if answer := o.enricher.Known(key, o.now); answer != nil {
 			// Drop Weir's internal headers, which a record also loses if it goes through the backlog.
 			r.Headers = record.PublicHeaders(r.Headers)
+			// An error of Emit must end the attempt. Without Fatal, Each would apply on_error to it.
 			return false, step.Fatal(o.emit(r, answer))
 		}
 	}
 
-	r.Group = o.ctx.Group(r)
+	r.Group = o.ctx.Group(r) // enqueue finds the lane by the key group
 	o.enqueue(r, key, o.watermark.Time)
 	return false, nil
 }
@@ -214,7 +216,7 @@ func (c *storeClient) Do(ctx context.Context, call *service.Call, reply *service
 
 	var keys [][]byte
 	for _, e := range call.Entries {
-		key := e.Events[0].Value
+		key := e.Events[0].Value // the only event of the entry; its value is the key for the Store
 		if _, listed := c.index[string(key)]; !listed && e.State == nil {
 			c.index[string(key)] = len(keys)
 			keys = append(keys, key)

@@ -8,8 +8,9 @@ import (
 )
 
 // item is a record that waits for the service's reply, or a wake-up, which stands for the due
-// timers of a key. Once it is done, its memory stays valid until the operator gets the next record
-// or watermark.
+// timers of a key. An item that is done returns to the pool, although emitted results may still
+// point into its memory. That memory stays valid until the operator gets the next record or
+// watermark, which may take the item from the pool and overwrite it.
 type item struct {
 	record record.Record
 	// value is the value of the record as the service gets it.
@@ -18,8 +19,9 @@ type item struct {
 	hold int64
 	// done is true once the item is finished. backlog.sweep then removes it.
 	done bool
-	// lent is true if the item is a copy of an event that waits in the state, because its key is held
-	// for a retry. The state keeps the event, so a checkpoint must not store the item as well.
+	// lent is true if the item is a copy of an event that waits in the state, because the service has
+	// asked to get an event of its key again later; see retry.go. The state keeps the event, so a
+	// checkpoint must not store the item as well.
 	lent bool
 	// next is the next item of the same entry in the request that is being built.
 	next *item

@@ -20,7 +20,7 @@ import (
 
 // newLocalDispatcher returns a dispatcher that calls the Go function of s.
 func newLocalDispatcher(ctx *verb.Context, s *settings, h handler) (*dispatcher, error) {
-	d, err := newLanes(ctx, s, h, false)
+	d, err := newLanes(ctx, s, h, false) // not keyed, so each entry has one event
 	if err != nil {
 		return nil, err
 	}

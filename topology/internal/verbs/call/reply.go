@@ -20,6 +20,11 @@ import (
 // sending a whole topic to on_error: once too many events have failed, further failures count as
 // an outage. A control (control.go) is an extra call that is expected to work. If it does,
 // lane.cleared is set: the service works, so the events are at fault and the breaker is not asked.
+//
+// The functions here steer the lane through its fields (lane.go). Clearing probed makes the lane
+// probe before its next call, after waiting for pause. retries makes that call count as a retry in
+// the statistics, and down keeps the service shown as unavailable. suspect is true if the call has
+// timed out and its single event seems to be the cause.
 
 // outcomeError is an outcome that exceeds a limit or names an unknown branch. Its entry counts as a
 // failed call.
@@ -173,6 +178,7 @@ func (d *dispatcher) applyReply(l *lane) error {
 		return d.doubt(l, firstUnexpected(outcomes))
 	}
 	// A larger call tells a broken release from a few bad events before any has gone to on_error.
+	// There can be a larger one only if the throttle has kept items out of this call (throttled).
 	if !l.cleared && all.failed > all.accepted && l.throttled && l.resampled < maxResamples {
 		l.resampled, l.retries = l.resampled+1, true
 		return nil
@@ -184,6 +190,7 @@ func (d *dispatcher) applyReply(l *lane) error {
 		case err == nil:
 			l.changed = true
 			applied.add(&r.entries[i], &outcomes[i])
+		// The reply uses a feature that the operator is not configured for. No event is to blame.
 		case errors.Is(err, errNeedsKey), errors.Is(err, errNeedsRetry):
 			return d.outage(l, &service.Error{Kind: service.Misconfigured, Cause: err})
 		case errors.As(err, new(outcomeError)):
@@ -202,12 +209,14 @@ func (d *dispatcher) applyReply(l *lane) error {
 // succeeded follows a call whose reply is applied. It collects samples for later control calls,
 // notes the speed of the service, and ends the lane's outage. t counts the events of the call.
 func (d *dispatcher) succeeded(l *lane, t tally) {
+	// cleared requires a control, and only a dispatcher with samples makes those.
 	if l.cleared {
 		d.samples.adopt(l.control)
 	}
 	if t.failed == 0 && d.samples != nil {
 		d.samples.note(&l.request, l.reply.Outcomes)
 	}
+	// The lane goes on making control calls until no more events fail than are accepted.
 	l.doubted = l.doubted && t.failed > t.accepted
 	d.queueLimit = queueLimit(d.lanes, l.size, l.request.count, l.took)
 

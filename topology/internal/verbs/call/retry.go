@@ -23,7 +23,8 @@ var errNeedsRetry = errors.New("the reply has the field retry, which requires ke
 	"as in retry: {after: [1s, 1m]}")
 
 // release copies events whose pause is over to the backlogs, until those have limit items. It
-// returns the number of held keys that it has taken up.
+// returns the number of held keys that it has taken up. It does nothing once a shutdown has begun
+// (stopping), so that the final barrier need not wait for retries.
 func (o *stateful) release(b *record.Batch, limit int) (keys int, err error) {
 	if o.held == nil || o.stopping {
 		return 0, nil
@@ -63,6 +64,7 @@ func (o *stateful) lend(k *retry.Key, b *record.Batch, limit int) error {
 				return o.refuse(k, &r, err)
 			}
 		}
+		// The copy need not hold the watermark back, because o.held does that for the stored event.
 		o.enqueue(&r, value, record.EndOfTime).lent = true
 	}
 	return nil
@@ -94,6 +96,7 @@ func (o *stateful) pop(k *retry.Key, n int) error {
 		}
 	}
 	k.Lent -= n
+	// o.held.Next returns k again only after Continue. Its next events can then be lent.
 	if k.Lent == 0 {
 		o.held.Continue(k)
 	}
@@ -109,6 +112,7 @@ func (o *stateful) applyRetry(e *entry, outcome *service.Outcome) error {
 	}
 
 	reason := cmp.Or(outcome.Retry.Error, "the service has asked for a retry")
+	// Retry.Of is the index in e of the event to retry.
 	if outcome.Retry.Of > 0 {
 		if err := o.applyHandled(e, outcome); err != nil {
 			return err

@@ -29,11 +29,11 @@ var errNeedsKey = errors.New("the reply has state or timers, which requires key 
 func newStateless(ctx *verb.Context, s *settings) (_ verb.Async, err error) {
 	o := new(stateless)
 	o.Each = ctx.Each(verb.Func(func(b *record.Batch, r *record.Record) (bool, error) {
-		r.Group = ctx.Group(r)
+		r.Group = ctx.Group(r) // the dispatcher chooses the lane by the key group
 		// Remove the record from the batch. Poll emits its results once the reply has arrived.
 		return false, o.accept(b, r, o.watermark.Time)
 	}))
-	o.dispatcher, err = newDispatcher(ctx, s, o, false)
+	o.dispatcher, err = newDispatcher(ctx, s, o, false) // not keyed: one entry for each record
 	return o, err
 }
 

@@ -91,7 +91,7 @@ func (s *State) Reshaped([]*keyed.Reshaping) verb.State { return s }
 
 // Reshape implements keyed.Reshaper.
 func (*State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
-	return inputs[0].Records(false).Migration(nil)
+	return inputs[0].Records(false).Migration(nil) // false: the queue has plain rows, not changes of a table
 }
 
 func render(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
@@ -112,7 +112,7 @@ func compile(c *verb.Compiler) verb.Compiled {
 	estimates := ttl.Estimated() && within != forever
 	needs := ttl.Pace(pace.ByArrival)
 	if within == forever {
-		needs.TTL = 0
+		needs.TTL = 0 // forever is a large number here, but the planner expects 0 for no TTL
 	}
 
 	order := c.Args.Get("deduplicate").Get("then_by")
@@ -192,6 +192,9 @@ func (h *handler) Ahead(records []record.Record) int {
 
 // Record implements keyed.Handler. A tombstone passes and is not remembered. The first record of a
 // key passes too, and its passage is stored.
+//
+// watchKey and watchDelay only count notices, for an incomplete key and for a record that is judged
+// long after its own time. They do not affect which records pass.
 func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 	if r.Value == nil {
 		c.Pass(nil)
@@ -287,12 +290,15 @@ func (h *handler) Timer(c *keyed.Call, tag []byte) error {
 	if err != nil || !found || h.within == forever {
 		return err
 	}
+	// The period has not ended, or a record within it may still wait in the queue.
 	if end := c.Outlast(h.timers.Removal(last.at)); end > c.Time {
 		return c.SetTimer(end, nil)
 	}
+	// Timers.Renew may have stored a later time than last.at. Due then sets the timer again.
 	if due, err := h.timers.Due(c, last.at); !due {
 		return err
 	}
+	// The period must also have passed by Kafka timestamps, or a duplicate may still be unread.
 	if next, stays := c.Stays(last.arrival, last.at, h.within); stays {
 		return c.SetTimer(next, nil)
 	}

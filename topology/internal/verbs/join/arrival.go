@@ -15,6 +15,10 @@ import (
 // order still joins Friday's payment if a bulk load wrote both in the same minute. A regular join
 // thus ignores a stored row only if it is more than a TTL from the record by both times.
 // This file compares the Kafka timestamps, and expiry.go the event times.
+//
+// h.TTL has the TTL of each side. A table whose current rows have no TTL may instead have a
+// FinalTTL, which applies only to its final rows. ttlOf returns the one that applies to a row. In
+// all three, 0 means that the row never expires.
 
 // kafkaTime returns the Kafka timestamp of the row's last record. It is stored in s.arrival only if
 // it differs from s.since, the time at which the row's TTL begins.
@@ -62,6 +66,7 @@ func (h *regularJoin) meetsInKafka(other *storedRow) bool {
 
 	apart, ttl := h.written-other.kafkaTime(), h.ttlOf(other)
 	// If neither side is a table, the TTL of the record that was written first applies.
+	// Otherwise apart stays negative, so a record meets any stored row that was written after it.
 	if apart < 0 && h.OfTable == [2]bool{} {
 		apart, ttl = -apart, h.ttlOf(&h.row)
 	}
@@ -94,6 +99,7 @@ func (h *regularJoin) hasRightRow(c *keyed.Call) (has bool, err error) {
 // and when the last one leaves. It is also so if h.row is within the TTL of a left row that was too
 // far from all earlier right rows to match them.
 func (h *regularJoin) changesLeftRows(c *keyed.Call) (bool, error) {
+	// An update replaces one right row by another, so the key has a right row before and after.
 	if h.old.Value != nil && h.row.Value != nil {
 		return false, nil
 	}
@@ -156,9 +162,9 @@ func (h *regularJoin) loadBefore(c *keyed.Call, name treeName, id []byte) (found
 // backlog (Pace.Sorts), or never. In the last case datePair leaves result as it is, and returns the
 // time of the call.
 //
-// In any other join, if sinks see Kafka timestamps in place of event times, the event time of the
-// pair is at most the later Kafka timestamp of the rows. A pair of records that were behind the
-// watermark thus keeps their own time.
+// In a join that sorts, if sinks see Kafka timestamps in place of event times (Written.Visible),
+// the event time of the pair is at most the later Kafka timestamp of the rows. A pair of records
+// that were behind the watermark thus keeps their own time.
 func (o *results) datePair(c *keyed.Call, result *record.Record, row, other *storedRow) (due int64) {
 	due = row.pairTime(other)
 	switch {

@@ -124,7 +124,9 @@ type broadcastLookup struct {
 	*output
 	store   rowStore
 	indexes *indexes
-	recent  *recentChanges
+	// recent remembers the latest changes of the table. A record that was written before such a
+	// change, but arrives after it, then still finds the former row; see recent.go. It may be nil.
+	recent *recentChanges
 	// file has all rows of the table if that is read from a file. They are not in keyed state then.
 	file []half
 	// lane has the key and the key group of the one lane in which this subtask stores the table
@@ -158,6 +160,10 @@ func newBroadcastLookup(out *output, tables map[string]verb.Table) (*broadcastLo
 
 // Record implements keyed.Handler. A change of the table updates the stored rows, their index and
 // the recent changes (recent.go). A record of the stream is looked up in them.
+//
+// A right row with a null lookup key matches nothing, and is only stored (setAside). With lanes, one
+// join key has a tree for each lookup key, and selectRows must point h.store at that tree before any
+// row is loaded or saved. Its result has that lookup key as its Key, and is c without lanes.
 func (h *broadcastLookup) Record(c *keyed.Call, r *record.Record) error {
 	e, err := h.open(r)
 	if err != nil {

@@ -23,6 +23,8 @@ func (c *compiler) deadline() {
 	}
 
 	j.finalAt = expiry.CompileDeadline(c.Compiler, j.sides[verb.Left].Shape, j.sides[verb.Right].Shape)
+	// Only a regular join describes final_at in its state, because its stored timers depend on it. For
+	// an interval join, see Undescribed.
 	if j.Kind == regular {
 		j.DeadlineState = j.finalAt.State().DeadlineState
 	}
@@ -51,6 +53,7 @@ func (h *regularJoin) setDeadline(c *keyed.Call, r *record.Record, final bool) (
 		return true, nil
 	}
 
+	// Evaluate final_at over the row alone, with no row on the other side.
 	h.show(&h.cause, h.row.with(half{}))
 	last, err := h.deadline.Last(&h.result)
 	if err != nil {
@@ -59,7 +62,8 @@ func (h *regularJoin) setDeadline(c *keyed.Call, r *record.Record, final bool) (
 
 	// A record with many matches takes several calls, and has a cursor after the first. If an edit
 	// has added final_at in between, the record must still emit its remaining results, so it does
-	// not count as late. Nor does a final change, which brings no new row.
+	// not count as late. Nor does a final change, which brings no new row. The deadline of such a
+	// record may have passed, and its timer is then set for the time of the call.
 	if cause := expiry.Late(r, last); cause != nil && !final && c.Cursor == nil {
 		return false, step.Fatal(h.unwrapping(h.ctx.Late)(r, cause))
 	}

@@ -14,7 +14,8 @@ import (
 // each row that it meets.
 //
 // h.row and h.old are the new and the old version of the row that a call handles, and h.other is
-// the row of the other side that they meet. To forget a result is to declare it final.
+// the row of the other side that they meet. To forget a result is to declare it final. The last
+// argument of h.store.save says that the row was stored before, which is always so in this file.
 
 // HasTTL reports whether a side has a join.ttl with a duration. Rows that expire by the option
 // final_at (HasDeadline) do not count.
@@ -84,6 +85,7 @@ func (h *regularJoin) replaceFinal(c *keyed.Call, r *record.Record) error {
 		return err
 	}
 
+	// The cursor was that of the expiry. The insertion must start at its first match.
 	c.Cursor = nil
 	return h.Record(c, r)
 }
@@ -110,6 +112,8 @@ func (h *regularJoin) setTimer(c *keyed.Call, row *storedRow, at int64) error {
 // A row that no further record can meet is marked as expired, and its timer removes it later.
 func (h *regularJoin) skipExpired(c *keyed.Call) (bool, error) {
 	if other := &h.other; !other.expired {
+		// The rows also meet if their Kafka timestamps are within the TTL, whatever their event times
+		// are; see arrival.go.
 		if h.meetsInKafka(other) {
 			return false, nil
 		}
@@ -126,7 +130,10 @@ func (h *regularJoin) skipExpired(c *keyed.Call) (bool, error) {
 		if ttl == 0 || other.since+ttl >= now {
 			return !c.Carried() && h.expiredBefore(other, c.FormerSkew()), nil
 		}
-		if h.ctx.Pace.Sorts && !h.OfTable[h.row.tree.side()] { // a record with an earlier time may still meet it
+		// A join that sorts only a backlog (Pace.Sorts) has not limited now to the watermark above.
+		// If this record is of a stream, one with an earlier time may follow and still meet the
+		// stored row. So the row is skipped, but not marked as expired.
+		if h.ctx.Pace.Sorts && !h.OfTable[h.row.tree.side()] {
 			return true, nil
 		}
 		other.expired = true
@@ -219,6 +226,7 @@ func (h *regularJoin) forgetPairs(c *keyed.Call) (done bool, err error) {
 	if done, err := h.endStale(c, h.forget); err != nil || !done {
 		return false, err
 	}
+	// Describing h.row as an insertion lets an index limit the scan to the rows that may match it.
 	return h.scan(c, h.changeFrom(half{}), h.forgetPair)
 }
 

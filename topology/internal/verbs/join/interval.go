@@ -18,6 +18,10 @@ import (
 // 10:00 matches the payments of its key from 10:00 to 10:15. Each record looks for matches among
 // the stored records of the other side, and then waits in the state until its own interval has
 // closed. An outer join emits it at that point if it has had no match.
+//
+// In this file, standsAlone(side, 0) asks whether a record of that side has a result if it has zero
+// matches, as in an outer or an anti join. interval_late.go has the rules for records that are
+// behind the watermark: admit, lateOnArrival, hasClosed and mayMissMatches.
 
 // An entry key in a tree of waiting records is the event time and a sequence number of the record's
 // key. The number counts up in the order of processing, so it breaks ties between records with the
@@ -68,7 +72,8 @@ type intervalJoin struct {
 	trees  *btree.Tree
 	logs   *btree.Log
 	counts verb.Table
-	// window is nil without final_at.
+	// window evaluates final_at, which tells when the window of a record closes. admit treats a
+	// record that is due after that time as late. window is nil without final_at.
 	window *expiry.Deadline
 	// filtering is true for a semi or an anti join.
 	filtering bool
@@ -99,7 +104,9 @@ func (h *intervalJoin) span(r *record.Record) (first, last int64) {
 	return r.Timestamp - h.Upper, r.Timestamp - h.Lower
 }
 
-// Record implements keyed.Handler.
+// Record implements keyed.Handler. A record whose join key is null (nullKey), or is a list or an
+// object with a null in it (nullPart), matches nothing and need not wait. With nullKey, r.Key has
+// only served to choose a key group, so the result gets no key.
 func (h *intervalJoin) Record(c *keyed.Call, r *record.Record) error {
 	var e envelope
 	if err := h.openInto(&e, r); err != nil {

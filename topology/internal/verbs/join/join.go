@@ -122,6 +122,7 @@ func Verb() verb.Verb {
 		},
 		Options: []verb.Property{expiry.FinalProperty(), expiry.DeadlineProperty(), ordering.Property(), restProperty()},
 		Second:  &verb.SecondInput{Name: "with"},
+		// A role limits what an edit of its key can affect. Any other key may affect every result.
 		Roles: verb.Roles{
 			"join.select": verb.RoleColumns, "join.between": verb.RoleSelection, "join.ttl": verb.RoleSwitch,
 		},
@@ -161,7 +162,9 @@ type compiler struct {
 }
 
 // compile checks a join, and describes it to the planner. It chooses the kind first, because the
-// other options are valid only for some kinds.
+// other options are valid only for some kinds. rowLookup completes that choice, by changing the kind
+// of a lookup whose left side is a table. resultTime must follow order, because join.event_time:
+// false is valid only with order: arrival.
 func compile(vc *verb.Compiler) verb.Compiled {
 	args := vc.Args.Get("join")
 	j := &join{sides: vc.Sides, State: State{
@@ -206,7 +209,8 @@ func compile(vc *verb.Compiler) verb.Compiled {
 
 // makesFinal reports whether results can become final. They can in three cases: the results are a
 // table and the join has the option final or final_at, the left input has final rows, or the right
-// input of a regular join has final rows.
+// input of a regular join has final rows. expiry.Final also reports an error for final: true if no
+// result ever expires (Forgets is false).
 func (c *compiler) makesFinal() bool {
 	j := c.join
 	left, right := j.sides[verb.Left].Shape.Final, j.sides[verb.Right].Shape.Final
@@ -422,6 +426,8 @@ func (j *join) newOperator(ctx *verb.Context) (verb.Operator, error) {
 	case interval:
 		h = newIntervalJoin(out, tables)
 	case regular:
+		// A record with many matches takes several calls, and keyed.Call.Resume requires Ordered or
+		// Arrival for that. So Arrival is set even without event time.
 		h, opts.Arrival = newRegularJoin(out, tables), !opts.Ordered
 		// Without event time, rows expire by an estimated watermark. Checkpoints store the
 		// estimate, so that it does not fall back at a restart.

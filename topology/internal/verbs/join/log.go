@@ -62,13 +62,15 @@ func (h *intervalJoin) waitInLog(c *keyed.Call, l *logHead, r *record.Record, e 
 	return c.SetTimer(r.Timestamp+l.wait, []byte{r.Side})
 }
 
-// maxDropped is the most segments that one timer removes. A segment is one entry of the state with
-// consecutive records of a log; see btree.Log.
+// maxDropped is the most segments that one timer removes, so that a very long log does not hold up
+// the subtask in a single call. A segment is one entry of the state with consecutive records of a
+// log; see btree.Log.
 const maxDropped = 256
 
 // trimLog handles the timer of a log. It removes a short log that has expired as a whole, and
 // otherwise at most one segment, so the next timer may be due at once. A log is short if it has at
-// most maxDropped segments.
+// most maxDropped segments, which are numbered from l.First up to l.End. The key's count of waiting
+// records (counts.go) includes those in the log, so the removed records are subtracted there too.
 func (h *intervalJoin) trimLog(c *keyed.Call, side uint8) error {
 	n, err := h.loadCounts(c.Group, c.Key)
 	if err != nil {

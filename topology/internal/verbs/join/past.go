@@ -68,6 +68,7 @@ func (at moment) precedesUpdate(ch *recentChange) bool {
 // that r should find. It is empty if there is nothing to undo.
 func (m *recentChanges) pastOf(lookupKey []byte, r *record.Record) past {
 	changes, written := m.of(lookupKey), r.KafkaTime()
+	// The timestamps of the changes need not ascend, so search by greatest, their running maximum.
 	first := sort.Search(len(changes), func(i int) bool { return changes[i].greatest >= written })
 	if first == len(changes) {
 		return past{}
@@ -111,7 +112,8 @@ func undo(changes []*recentChange, at moment) past {
 	return p
 }
 
-// goBefore takes back a change that follows the record. The later changes of its row are already taken back.
+// goBefore takes back a change that follows the record. The later changes of its row are already
+// taken back. ch.row is the row as it was before the change.
 func (p *past) goBefore(ch *recentChange, at moment) {
 	row := p.byKey[string(ch.row.Key)]
 	isLast := row == nil

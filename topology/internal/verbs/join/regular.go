@@ -67,7 +67,8 @@ func (h *regularJoin) Ahead(records []record.Record) int {
 
 // Record implements keyed.Handler. It loads the old version of the record's row, and replaces it by
 // the new one, or marks it as final. A row with null in its join key matches nothing, so it is
-// stored only if it has a result without a match.
+// stored only if it has a result without a match. The null may be the whole key (nullKey), or an
+// element of a list or an object (nullPart).
 func (h *regularJoin) Record(c *keyed.Call, r *record.Record) error {
 	e, err := h.open(r)
 	if err != nil {
@@ -84,6 +85,7 @@ func (h *regularJoin) Record(c *keyed.Call, r *record.Record) error {
 	if h.sweeper.isLate(c, r) {
 		return h.late(r)
 	}
+	// The record's key is then a substitute that only chooses the key group. Expressions must see null.
 	if e.nullKey {
 		h.cause.Key = nil
 	}
@@ -217,6 +219,7 @@ func (h *regularJoin) meetAll(c *keyed.Call) (done bool, err error) {
 			return err
 		}
 		h.noteMatch()
+		// The count becomes 1 if the call adds a right row, and 0 if it deletes the last one.
 		return h.recount(c, uint64(flag(h.row.Value != nil, 1)))
 	})
 }
@@ -267,6 +270,8 @@ func (h *regularJoin) scan(
 		h.row.matches = count &^ rewoundFlag
 	}
 	h.rewound = count&rewoundFlag != 0
+	// A rewound record must also delete the pairs that matched only before the edit. Without a change
+	// to search for, the scan visits all rows and not only the candidates of an index.
 	if h.rewound {
 		change = nil
 	}
@@ -324,7 +329,7 @@ func (h *regularJoin) meet(c *keyed.Call) error {
 		return err
 	}
 
-	h.delayRest(c)
+	h.delayRest(c) // a result of h.other changes, which may postpone its rest; see rest.go
 	if was && is {
 		return h.emitPair(c, &h.row, &h.other)
 	}
@@ -355,6 +360,7 @@ func (h *regularJoin) recount(c *keyed.Call, matches uint64) error {
 	if !h.counts(side) || other.matches == matches {
 		return nil
 	}
+	// Only the first match of a left row counts then, so later right rows need not find it again.
 	if h.indexes.decides {
 		h.indexes.hide(c, other)
 	}

@@ -16,7 +16,9 @@ import (
 // adds the matches. The two may interleave in any order.
 
 // unmatchedTag is the first byte in the tag of such a timer. The second is a treeName, which tells
-// the side of the tree, and whether it has the rows with a null join key.
+// the side of the tree, and whether it has the rows with a null join key. regularJoin.Timer
+// tells the kinds of timers apart by their first byte, so the value must be above every treeName
+// and below sweepTag.
 const unmatchedTag = 7
 
 // RejoinedSide returns the side of the stream. ok is true if both the stored join and this one keep
@@ -45,7 +47,8 @@ func (s *State) streamSide() int { return slices.Index(s.OfTable[:], false) }
 
 // treeNode reports whether a stored entry is a node in a tree of rows, and whether it is the root.
 // The key of a node has the treeName and then the node's number, which is 0 for the root. In a lane
-// (lanes.go), the lookup key lies between the two, so the result root has no meaning there.
+// (lanes.go), the lookup key lies between the two, so the result root has no meaning there. Only a
+// lookup has lanes, so callers that handle a regular join can rely on root.
 func treeNode(e verb.Entry) (name treeName, found, root bool) {
 	_, node, _ := verb.SplitKey(e.Key)
 	if e.Table != storedTable || len(node) < 2 {
@@ -85,7 +88,8 @@ func (s *State) WakeUnmatched(e verb.Entry, timers keyed.TimerWriter) error {
 	return timers.Set(key, []byte{unmatchedTag, byte(name)})
 }
 
-// emitUnmatched emits the results that the rows of a tree have alone.
+// emitUnmatched emits the results that the rows of a tree have alone. It passes scan no change, so
+// that no index narrows the scan. If the rows take several calls, scan arranges the next one.
 func (h *regularJoin) emitUnmatched(c *keyed.Call, name treeName) error {
 	h.row = storedRow{tree: name.other()} // scan visits the tree opposite h.row
 	_, err := h.scan(c, nil, h.emitIfUnmatched)

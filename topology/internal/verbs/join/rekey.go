@@ -15,7 +15,10 @@ import (
 // stored all the same, once, under its own key.
 
 // setAside applies a change of a right row whose lookup key is null.
-// An envelope with the flag final removes the row, although it still carries it; see lanes.go.
+//
+// In this kind of lookup, a deletion carries the old row, from which its lookup key is computed. The
+// flag final then marks the envelope as a deletion (lanes.go). The argument existed of save is
+// always false here, because save ignores it for the rows in nullTree.
 func (h *broadcastLookup) setAside(c *keyed.Call, e envelope, wrapped []byte) error {
 	if e.final {
 		e.row = nil

@@ -12,7 +12,9 @@ import (
 // each such change as one half of a replacement, so that the step can wait for the other half.
 //
 // An outer row is a row of a side whose unmatched rows are emitted, such as the order. h.row is the
-// row that the call changes, and h.other is the stored row of the other side that it meets.
+// new version of the row that the call changes, and h.old is its previous version. A version that
+// does not exist has a nil Value. h.other is the stored row of the other side that they meet.
+// h.part is the mark for the results that are emitted next.
 
 // partOfPair returns the mark for the insertion or deletion of the pair of h.row and h.other. The
 // first pair of an outer row replaces its unmatched result, and the deletion of its last pair
@@ -44,6 +46,7 @@ func (h *regularJoin) partOfPair(c *keyed.Call, deleted bool) change.Part {
 // not. If the dates cannot be compared, the result is true.
 func (h *regularJoin) mayPrecedeUnmatched(c *keyed.Call) bool {
 	switch {
+	// since is the time of the stored row, from which its TTL counts.
 	case c.Time <= h.other.since:
 		return true
 	// The first case has compared event times. A Kafka timestamp cannot be compared, because the
@@ -57,8 +60,9 @@ func (h *regularJoin) mayPrecedeUnmatched(c *keyed.Call) bool {
 }
 
 // markMove handles an update that changes the join key of an outer row. That update arrives as two
-// records, a removal under the old key and an insertion under the new one. markMove marks r as such
-// a half, if a later step waits for replacements (MarksMoves). The results of r inherit the mark.
+// records, a removal under the old key and an insertion under the new one, and only those have
+// e.move set. markMove marks r as such a half, if a later step waits for replacements (MarksMoves).
+// The results of r inherit the mark.
 func (h *regularJoin) markMove(r *record.Record, e *envelope) {
 	if e.move != 0 && h.ctx.MarksMoves && h.keepsUnmatched(r.Side) {
 		change.Half.Mark(r)

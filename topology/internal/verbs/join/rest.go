@@ -24,6 +24,10 @@ import (
 // regularJoin in this file serve a join with join.ttl, and those of finalTables a foreign-key join.
 // In a regularJoin, h.row is the row that is being processed, h.old is its previous version, and
 // h.other is the stored row of the other side that it meets.
+//
+// In finalTables, the table h.deferred has up to two times for a left row. The entry under endKey is
+// the earliest time at which the row's rest may begin. The entry under the side and the row's key
+// exists once its final change has come, and is the time at which its rest ends.
 
 const restOption = "left_rest"
 
@@ -52,15 +56,17 @@ func (c *compiler) rest() {
 // never do: they are stored in a separate tree, whose name is not verb.Left.
 func (h *regularJoin) mayRest(row *storedRow) bool { return h.Rest > 0 && row.tree == verb.Left }
 
-// rests reports whether row is resting now.
+// rests reports whether row is resting now. A row that is marked expired is not: it matches nothing
+// more, and only waits for its timer to remove it.
 func (h *regularJoin) rests(row *storedRow) bool {
 	return h.mayRest(row) && row.isFinal() && !row.expired
 }
 
 // delayRest is called when a change revises a result of h.other. If that is a left row, its rest
-// begins at since + FinalTTL. The row may already be past that time, with its final change still on
-// its way. This revision restarts the TTL of the sum, so a rest that began earlier would end while
-// the sum still exists. delayRest therefore raises since until the rest begins now.
+// begins at since + FinalTTL: the time from which the row's TTL counts, plus the TTL of a final row.
+// The row may already be past that time, with its final change still on its way. This revision
+// restarts the TTL of the sum, so a rest that began earlier would end while the sum still exists.
+// delayRest therefore raises since until the rest begins now.
 func (h *regularJoin) delayRest(c *keyed.Call) {
 	if since := c.Time - h.FinalTTL[verb.Left]; h.mayRest(&h.other) && h.other.since < since {
 		h.other.since = since
@@ -94,6 +100,7 @@ func (h *regularJoin) endStale(
 	var next []byte
 	tree, begun := h.stalePairs(c, &h.row), false
 	err := tree.Scan(nil, func(e btree.Entry) (bool, error) {
+		// Each call ends at least one pair, so that it makes progress even if the output is full.
 		if begun && c.Full() {
 			next = bytes.Clone(e.Key)
 			// The notes that are done are deleted below, so the next call needs no position in this

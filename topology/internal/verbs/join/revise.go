@@ -31,10 +31,15 @@ const rewoundFlag = 1 << 63
 
 // Revisable reports whether the join can compute all its results again from its stored rows. It
 // cannot if rows expire or become final, because such a row leaves the state while its results stay.
+//
+// A revision requires this only of the stored join. An edit that adds a TTL starts one last revision,
+// during which rows can already expire; see emitRevised.
 func (s *State) Revisable() bool { return !s.expires() && !s.FinalRows }
 
 // RewindRecords returns the migration that prepares the stored queue for a revision. It resets the
-// cursor of each record that the checkpoint interrupted, so that the record starts again.
+// cursor of each record that the checkpoint interrupted, so that the record starts again. A
+// foreign-key join needs no rewoundFlag, because it sends an update for each left row that it visits,
+// whether the pair matches or not.
 func (s *State) RewindRecords() verb.Migration {
 	if s.Kind == foreignKey { // its cursor is only the next left key, and has no count for the flag
 		return keyed.Rewind(nil)
@@ -149,6 +154,7 @@ func (h *regularJoin) reviseRow(c *keyed.Call, from []byte) (next []byte, err er
 	if err != nil {
 		return nil, err
 	}
+	// Store the count so far, which a later call continues. true says that the row existed before.
 	return next, h.store.save(c, &h.row, true)
 }
 

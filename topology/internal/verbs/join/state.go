@@ -56,7 +56,8 @@ var errCorrupt = step.Fatal(errors.New("a record in the state of a join is corru
 type State struct {
 	// Form is the version of the stored bytes.
 	Form int `json:"form"`
-	// Kind is one of the kinds in join.go, and Type is join.type.
+	// Kind is one of the kinds in join.go, and Type is join.type. The kinds latest and asOf are lookups
+	// for a stream. rowsLatest and rowsAsOf are the same for a left side that is a table (looksUpRows).
 	Kind string `json:"kind"`
 	Type string `json:"type"`
 	// Ordered is true if records are processed in the order of their due times.
@@ -118,7 +119,8 @@ func (s *State) expires() bool {
 func (s *State) Forgets() bool { return s.makesTable() && s.expires() }
 
 // Closes reports whether the join forgets records or rows once the watermark has passed them. It
-// tells the compiler that a record behind the watermark would give wrong results here.
+// tells the compiler that a record behind the watermark would give wrong results here. That
+// includes each join for which a record can be late, so that on_late applies (reportsLate).
 func (s *State) Closes() bool {
 	return s.reportsLate() || s.Kind == rowsAsOf || s.Ordered && s.expires()
 }
@@ -175,6 +177,7 @@ func (s *State) ownTables() []verb.TableSpec {
 	case regular:
 		return stored
 	case interval:
+		// Unchecked saves hashing the key of each write; see verb.TableSpec for what that requires.
 		records := treeTable(waitingTable, s.appendWaiting)
 		records.Unchecked = true
 		return []verb.TableSpec{records, {Name: countsTable, Hidden: true, Unchecked: true}}

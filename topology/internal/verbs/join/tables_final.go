@@ -30,15 +30,16 @@ type tableJoin interface {
 type finalTables struct {
 	tableJoin
 	// right has the right rows, marks has the keys of those that are final, and deferred has the
-	// final changes that wait for the watermark.
+	// final changes that wait for the watermark. deferred also has the end of each row's calm period
+	// (see ends), which noteEnd stores under endKey.
 	right, marks, deferred verb.Table
 	// tag has the side and the key of the current row, and is the tag of its timer. key and end are
 	// scratch memory for the keys of deferred.
 	tag, key, end []byte
-	// For some time after a change, its calm period, a row cannot become final. calm has that time
-	// for each side, in milliseconds. ends tells for which sides the join stores when each row's calm
-	// period ends: those with final rows, if the join sorts a backlog but takes live records on
-	// arrival. Until that end, a live record need not wait for a final change of the row (doubt.go).
+	// For some time after a change, its calm period, a row cannot become final. Until that period
+	// ends, a live record need not wait for a final change of the row (doubt.go). calm has its length
+	// for each side, in milliseconds. ends is true for a side whose rows have that end stored. That
+	// is a side with final rows, in a join that sorts a backlog but takes live records on arrival.
 	ends [2]bool
 	calm [2]int64
 	// rest is the number of milliseconds for which a final left row stays; see rest.go.
@@ -210,7 +211,9 @@ func (h *primaryKeyJoin) isReferred(c *keyed.Call) (bool, error) {
 }
 
 // announceLeft tells the stage Merge that a left row is final. A row with null in its foreign key
-// is not stored and gets no call of endLeft, so its update also ends it.
+// is not stored and gets no call of endLeft, so its update also ends it. Owner names the foreign
+// key that the update comes from. It is empty if that whole key is null (nullKey), but not if the
+// key only contains a null (nullPart).
 func (h *foreignKeyJoin) announceLeft(c *keyed.Call, e *envelope) {
 	update := stage.Update{Final: true, Ends: e.nullKey || e.nullPart}
 	if !e.nullKey {

@@ -127,8 +127,9 @@ func (s *sweeper) slot(key []byte, side uint8, due, at int64) *[]byte {
 	return &s.recent[maphash.Bytes(s.seed, s.sweep)%recentSweeps]
 }
 
-// fire handles the timer of a sweep. The identity of a row begins with its time, so the rows of the
-// sweep are in one range of the tree. fire deletes those that have ended.
+// fire handles the timer of a sweep, and deletes those of its rows that have ended. Only a join of
+// two streams can have a bound, so the identity of each row begins with a time (rowStore.newID).
+// schedule has put the second of that time into the tag, so the rows are in one range of the tree.
 func (s *sweeper) fire(c *keyed.Call, tag []byte) error {
 	side := tag[0] - sweepTag
 	if side > verb.Right || len(tag) != 1+timeSize {
@@ -139,6 +140,7 @@ func (s *sweeper) fire(c *keyed.Call, tag []byte) error {
 	}
 
 	due := record.ReadTime(tag[1:])
+	// The timer is no longer pending. Forget it, or schedule would not set it again for a new row.
 	slot := s.slot(c.Key, side, due, c.Time)
 	*slot = (*slot)[:0]
 

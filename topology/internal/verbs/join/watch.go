@@ -66,7 +66,8 @@ func (o *output) noteMatch() {
 
 // tracksMatches reports whether an interval join knows which waiting records of a side have had a
 // match. That costs a write for each matched record. The join therefore does it only if a result
-// depends on it, or if complete counts are asked for, as in weir dev.
+// depends on it (State.counts), as in an outer or a semi join, or if complete counts of the notices
+// are asked for, as in weir dev.
 func (o *output) tracksMatches(side uint8) bool {
 	return o.counts(side) || o.ctx.Notices.Exhaustive()
 }
@@ -74,7 +75,7 @@ func (o *output) tracksMatches(side uint8) bool {
 // countUnmatched counts a record that has had no match. Its key is the join key, and nil for null.
 func (o *output) countUnmatched(r *record.Record) {
 	// A semi or an anti join is meant to tell records with a match from those without, so an
-	// unmatched record is no sign of a mistake.
+	// unmatched record is no sign of a mistake. A lookup in lanes makes this test before it calls.
 	if o.Kind == interval && o.filters() {
 		return
 	}

@@ -108,6 +108,9 @@ func (c *compiler) compiled(out *verb.Output, rows *store) verb.Compiled {
 	}
 	fetcher, l := call.NewFetcher(rows, limits), c.lookup
 
+	// Idempotent means that a repeated record has no further effect on the database, although it may
+	// find other rows (Nondeterminism). RejectsCleanly means that a record which goes to on_error has
+	// no result. That does not hold over a table, where the rejected row's former result is deleted.
 	compiled := verb.Compiled{
 		Output: out, OnlyExpressions: true, Async: true, Does: c.describe(),
 		Traits: verb.Traits{Idempotent: true, RejectsCleanly: !c.overTable, Nondeterminism: &verb.Nondeterminism{
@@ -280,7 +283,8 @@ func (c *compiler) output() *verb.Output {
 }
 
 // recipeOf describes how a column of the table is computed, so that a later edit can be compared
-// with it.
+// with it. The expressions of lookup.by are OnlyCompared: their values never become a result, so
+// the type in which they would be stored does not matter.
 func (c *compiler) recipeOf(column string) *recipe.Recipe {
 	by := map[string]*recipe.Recipe{}
 	for i, value := range c.by {

@@ -70,7 +70,9 @@ func (c *compiler) readConditions() {
 	}
 }
 
-// offerRepeated offers a condition that a later filter checks again.
+// offerRepeated offers a condition that a later filter checks again. It marks the condition as
+// Repeated, which the database gets only if it evaluates the condition exactly as Weir does.
+// Otherwise the database could withhold a row that the filter would keep.
 func (c *compiler) offerRepeated(e *expr.Expr) {
 	// A cast to DOUBLE may round, and translate drops a cast that widens. The database would then
 	// compare other values than the later filter.
@@ -206,6 +208,7 @@ func (c *compiler) translateValue(e *expr.Expr) *dblookup.Expr {
 	kind := kinds[e.Type.Kind]
 	if !e.Constant() {
 		c.arguments = append(c.arguments, p)
+		// Index is a position in a dblookup.Key, where the arguments follow the values of lookup.by.
 		return &dblookup.Expr{Op: dblookup.Argument, Kind: kind, Index: len(c.by) + len(c.arguments) - 1}
 	}
 

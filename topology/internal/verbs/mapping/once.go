@@ -24,7 +24,8 @@ func OnceVerb() verb.Verb {
 }
 
 // compileOnce compiles map_once. The operator itself only computes the new row of each change. The
-// stage after it stores that result, and takes it back when the row changes again.
+// stage after it stores that result, and takes it back when the row changes again (StoresResults).
+// No change can come too late for that, so the verb need not wait for the watermark (Flexible).
 func compileOnce(c *verb.Compiler) verb.Compiled {
 	arg := c.Args.Get("map_once")
 	switch {
@@ -73,6 +74,8 @@ func (o *once) Apply(b *record.Batch, r *record.Record) (keep bool, err error) {
 	}
 
 	if _, cause := o.project.Apply(b, r); cause != nil {
+		// Refuse applies on_error, and returns nil if the job may go on. Fatal marks any other result,
+		// so that the caller does not apply on_error to the record a second time.
 		r.Value = whole
 		err = step.Fatal(step.Refuse(o.reject, r, cause))
 		r.Value = nil

@@ -82,10 +82,12 @@ func (s *State) moveCells(sources []int) verb.Migration {
 		for i := range e.runs {
 			e.runs[i].moveCells(sources)
 		}
+		// A key with parked runs (parking.go) also has a delta: the cells of the records that those
+		// runs have yet to catch up with. It has the layout of a run.
 		if e.parked.count() > 0 {
 			e.parked.delta.moveCells(sources)
-			// The stored flags describe the old order of the cells. Without them, parking.begin
-			// unparks the runs at the next record or timer of the key.
+			// tested marks the cells that the conditions read, in their old order. Without it,
+			// parking.begin unparks the runs at the next record or timer of the key.
 			e.parked.tested = nil
 		}
 		return e.appendTo(nil), true, nil

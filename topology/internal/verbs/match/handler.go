@@ -56,10 +56,12 @@ func (p *plan) operator(ctx *verb.Context) (verb.Operator, error) {
 // Ahead implements step.Ahead.
 func (h *handler) Ahead(records []record.Record) int { return h.table.Warm(records, h.ctx.Group) }
 
-// Record implements keyed.Handler. It ignores a tombstone. A record is late if its due time,
-// c.Time, is after its event time. on_late then applies, unless the operator has order: arrival. It
-// ends the attempts that are out of time both before and after it offers r to the runs. An attempt
-// whose deadline is c.Time stays, because further records of that time may follow.
+// Record implements keyed.Handler. It ignores a tombstone. c.Time is the due time of r: its event
+// time, or a later time if r arrived behind the watermark. In the second case r is late, and
+// on_late applies, unless the operator has order: arrival.
+//
+// Record ends the attempts that are out of time both before and after it offers r to the runs. An
+// attempt whose deadline is c.Time stays, because further records of that time may follow.
 func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 	if r.Value == nil {
 		return nil
@@ -170,6 +172,8 @@ func (h *handler) expireParked(past int64) error {
 		if err != nil || h.deadline(oldest) > past {
 			return err
 		}
+		// While runs are parked, e.runs[0] exists and is their proxy. They behave like it, so if it is
+		// a match without a further record (mayEnd), they are too.
 		if h.timeouts || h.mayEnd(e.runs[0]) {
 			return h.parking.unpark(e)
 		}

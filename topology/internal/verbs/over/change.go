@@ -25,7 +25,7 @@ func (s *State) Reshaped(inputs []*keyed.Reshaping) verb.State {
 // Reshape implements keyed.Reshaper. It converts the input rows in the queue and those of the
 // waiting records. The placeholder of a failed record (see waiter) has no row to convert.
 func (s *State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
-	rewrite := inputs[0].Records(false)
+	rewrite := inputs[0].Records(false) // each value is a single row, and not a change of a table
 	return rewrite.Migration(func(e verb.Entry) ([]byte, error) {
 		if e.Table != waitingTable {
 			return e.Value, nil
@@ -98,7 +98,8 @@ func (c Call) source(stored []Call) int {
 	return best
 }
 
-// incomplete tells what a new call or a larger frame lacks.
+// incomplete tells what a new call or a larger frame lacks. Size counts the current row, or the
+// current millisecond of a range, so a frame reaches back by Size-1.
 func (c Call) incomplete() string {
 	switch {
 	case c.Function == lead:

@@ -21,7 +21,8 @@ func (h *handler) endWithoutTTL() int64 {
 	return record.EndOfTime
 }
 
-// schedule makes sure that the current key has a timer, if it needs one.
+// schedule makes sure that the current key has a timer, if it needs one. A timer cannot be removed.
+// If an earlier one is needed, head.timer names that one, and handler.Timer ignores the other.
 func (h *handler) schedule(c *keyed.Call) error {
 	at := h.endWithoutTTL()
 	if h.timers.Expires() {
@@ -73,6 +74,10 @@ func (h *handler) expire(c *keyed.Call) (err error) {
 // So the key stays until both the newest Kafka timestamp and the wall clock are twice the longest
 // range (h.ttl) past its last record. A source without event time gets the same margin, because
 // Kafka timestamps give only an estimate of progress.
+//
+// This applies only if every frame is a range of time (h.onlyDurations). h.ttl is then the longest
+// range, and not the user's TTL; see plan.measure. head.byKafkaTime is true if the ranges have
+// measured the key's last record by its Kafka timestamp, which is head.rangeTime.
 func (h *handler) rangeIsOpen() bool {
 	if !h.onlyDurations || h.head.rows == 0 || !h.head.byKafkaTime {
 		return false
@@ -84,6 +89,8 @@ func (h *handler) rangeIsOpen() bool {
 // may return errYield, and then continues in the repeated call.
 func (h *handler) forget(c *keyed.Call) error {
 	h.head.rows = 0
+	// No further record will come. So the last time of the key is closed (true), and no row waits
+	// for later records (0).
 	if err := h.release(c, true, 0); err != nil {
 		return err
 	}

@@ -46,6 +46,7 @@ type handler struct {
 	steps int
 	buf   []byte
 	// newestRange is the greatest head.rangeTime of any key since the operator was started.
+	// Ranges in Kafka timestamps keep their key until it is far enough beyond them; see rangeIsOpen.
 	newestRange int64
 }
 
@@ -142,6 +143,8 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 //
 // The record counts at its own time, or at that of the key's previous record if that is later. It
 // waits if the operator has a lead, or if a range must still get further records of the same time.
+// UsedAt replaces a time from a clock that an edit has changed. NoteUse lets package keyed track the
+// slowest partition, so that no key expires while that partition may still renew it.
 func (h *handler) process(c *keyed.Call, r *record.Record) (err error) {
 	defer step.Recover(&err)
 	now, waited := max(c.UsedAt(c.Time), h.head.time), h.head.waiting
@@ -166,6 +169,9 @@ func (h *handler) process(c *keyed.Call, r *record.Record) (err error) {
 			return step.Fatal(err)
 		}
 	}
+	// Collect the results of the calls without a range (false), and those of the ranges (true) only
+	// if r is settled. cause is an error in a result, for which r goes to on_error. h.ahead is the
+	// greatest offset of a lead, and 0 without one.
 	cause := h.collect(c, false, h.results)
 	if cause == nil && settled {
 		cause = h.collect(c, true, h.results)
@@ -191,8 +197,8 @@ func (h *handler) prepare(c *keyed.Call, now int64) error {
 		return h.forget(c)
 	}
 	// Timers normally release the waiting rows, but an edit may have changed what they wait for.
-	// The previous records get no further peer if this one has a later time, or if peers do not
-	// count.
+	// The second argument tells release that the previous records get no further peer, so that it can
+	// settle them. That is so if this record has a later time, or if peers do not count.
 	if err := h.release(c, now > h.head.time || !h.awaitsPeers, h.ahead); err != nil {
 		return err
 	}
@@ -257,7 +263,8 @@ func (h *handler) evict(c *keyed.Call, i int, through int64) error {
 }
 
 // add gives the evaluated arguments to the calls, and updates the head and its timer. now is the
-// time at which the record counts. A call without a tracker is a lead.
+// time at which the record counts. A call without a tracker is a lead. A tracker gets the position
+// of the record in its frame, and whether the record ties with the previous one in event time.
 func (h *handler) add(c *keyed.Call, now int64) (err error) {
 	for i, t := range h.trackers {
 		if t == nil {
@@ -296,6 +303,7 @@ func (h *handler) Timer(c *keyed.Call, tag []byte) error {
 	switch found, err := h.load(c); {
 	case err != nil || !found:
 		return err
+	// The timer follows all records of its time, so true tells release that no further peer can come.
 	case len(tag) > 0:
 		return h.save(c, h.release(c, true, h.ahead))
 	case c.Time != h.head.timer:

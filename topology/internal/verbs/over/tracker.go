@@ -51,9 +51,12 @@ func newTracker(ctx *verb.Context, c *call, f *frame) (tracker, error) {
 	if err != nil {
 		return nil, err
 	}
+	// A sum or a variance of distinct values. The tracker distinct passes each value on to total at
+	// its first occurrence, and retracts it with its last.
 	if c.column.Function.FoldsDistinct() {
 		return &distinct{frame: f, slides: c.Size > 0, total: &running{frame: f, accumulators: a}}, nil
 	}
+	// Functions such as collect need ctx for their warnings and for the limit on a list's length.
 	a.RunIn(ctx)
 	retractable := []accumulate.Function{accumulate.Count, accumulate.Sum, accumulate.Avg}
 	// A frame without a start never loses a value. Deviations and variances can retract one, too.

@@ -111,6 +111,7 @@ func (h *handler) settleNext(c *keyed.Call) error {
 	if r == nil {
 		return err
 	}
+	// With true, collect sets only the results of the calls whose frame is a range.
 	if cause := h.collect(c, true, w.results); cause != nil {
 		if err := h.reject(r, cause); err != nil {
 			return err
@@ -159,6 +160,7 @@ func (h *handler) emitWaiting(c keyed.Call, r *record.Record) (err error) {
 		origin = append(record.AppendTime([]byte{0}, r.Timestamp), origin...)
 	}
 	r.Stamp = &record.Stamp{Due: max(c.Time, r.Timestamp), Origin: string(origin)}
+	// Make c the call for r, which has had no results so far (0). Then evaluate the reads again, on r.
 	c.ForRecord(r, 0)
 	h.ctx.Frame.Load(r)
 	if err := h.readOwn(); err != nil {

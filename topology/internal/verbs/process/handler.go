@@ -19,6 +19,9 @@ import (
 // With the option retry, a key is held while one of its events waits for another try; see retry.go.
 // A wake-up is a call of Timer, which tells the handler to look at the timers of a key. It can be
 // stored like a record, to wait among the events of a held key.
+//
+// Without that option, h.held is nil. Its methods Find and Full accept a nil receiver, and then
+// report no held key and no limit. errPostponed thus never occurs, and no other method is reached.
 
 // handler runs a function with state and timers.
 type handler struct {
@@ -65,7 +68,7 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 	switch {
 	case err == nil:
 	case errors.Is(err, errPostponed):
-		c.Detach(r)
+		c.Detach(r) // r outlasts this call, and must keep its origin
 		return h.held.Append(h.held.Find(c.Key), r)
 	case h.ctx.Timed && errors.Is(err, keyed.ErrPaused):
 		// With event time, r may come from the queue in which keyed.Operator sorts its input, so
@@ -108,6 +111,8 @@ func (h *handler) Timer(c *keyed.Call, tag []byte) error {
 		return h.fire(c, nil, name, at)
 	})
 
+	// Postpone and KeepTimer both put back the timer that could not fire. After Postpone, the queue
+	// wakes the key again. After KeepTimer it does not, because the held wake-up will do that.
 	switch {
 	case errors.Is(err, keyed.ErrPaused):
 		h.store.Postpone()

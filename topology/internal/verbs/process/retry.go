@@ -61,7 +61,8 @@ func (o *retrying) Advance(w record.Watermark, b *record.Batch) (verb.Progress, 
 	return p, err
 }
 
-// Barrier implements verb.Operator.
+// Barrier implements verb.Operator. The tries and the schedule of the held keys change in memory,
+// so it first writes them to the state for the checkpoint.
 func (o *retrying) Barrier(n record.CheckpointID, b *record.Batch) (more bool, err error) {
 	if err := o.handler.held.Flush(); err != nil {
 		return false, err
@@ -83,7 +84,7 @@ func (o *retrying) release(b *record.Batch) (events int, err error) {
 			if err := h.tryNext(c, k); err != nil && !waits(err) {
 				return err
 			}
-			h.held.Continue(k)
+			h.held.Continue(k) // lets Next return k again, unless it is postponed or has no more events
 		}
 		return nil
 	})
@@ -122,6 +123,7 @@ func (h *handler) tryTimer(c *keyed.Call, k *retry.Key, timer managed.DueTimer) 
 		return err
 	}
 
+	// Handled resets the count of tries for the next event, and lets the watermark advance to this one.
 	h.held.Handled(k, timer.FiredAt)
 	return h.store.Save()
 }
@@ -129,7 +131,7 @@ func (h *handler) tryTimer(c *keyed.Call, k *retry.Key, timer managed.DueTimer) 
 // tryRecord invokes the function for a waiting record. Unless the record must wait again, it counts
 // as handled, and on_error applies if it has failed.
 func (h *handler) tryRecord(c *keyed.Call, k *retry.Key, r *record.Record) error {
-	c.ForRecord(r, 0)
+	c.ForRecord(r, 0) // 0: the record has had no results so far
 	err := h.handleRecord(c, k, r)
 	if waits(err) {
 		return err

@@ -52,6 +52,8 @@ func Compile(c *verb.Compiler) verb.Compiled {
 		shape.Fields.Columns = append(shape.Fields.Columns, row.Column{Name: column.Name, Type: column.Type})
 	}
 	timed, ttl := c.In.Timed, expiry.Compile(c)
+	// These two calls only validate: ttl needs an input whose rows become final, and final: true
+	// needs an expiry. A group that expires always becomes final, so the result of Final is not needed.
 	expiry.RequireFinalRows(c)
 	expiry.Final(c, ttl.Expires())
 
@@ -63,6 +65,8 @@ func Compile(c *verb.Compiler) verb.Compiled {
 		does += ", final after " + c.Args.Get("ttl").Text
 	}
 
+	// A formula is an expression over aggregates. It is evaluated after the accumulators have taken
+	// the change, so a record for which it fails has already had an effect.
 	traits := verb.Traits{Results: verb.RunningRows, RejectsCleanly: !results.HasFormulas(), OpaqueValues: true}
 	traits.Pace = ttl.Pace(pace.ByTime)
 	if hasEdge(columns.Fields()) && !timed {
@@ -89,8 +93,9 @@ func Compile(c *verb.Compiler) verb.Compiled {
 				return nil, err
 			}
 			h.formulas = results.Evaluator()
-			h.formulas.Follow(ctx.Frame)
+			h.formulas.Follow(ctx.Frame) // turns their fast path off if that of the operator is off
 			// With Merges, only the last result of each key before a barrier is needed; see open.go.
+			// With IsDimension, a join downstream awaits the first result of a key, so that one passes.
 			if ctx.Merges {
 				h.open = newOpenGroups(tables.MergeLimit(h.groups), ctx.IsDimension)
 			}

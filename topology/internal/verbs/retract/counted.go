@@ -103,6 +103,8 @@ func (f *counted) add(c *keyed.Call, v row.Value, weight int64) (added int64, er
 	if f.function == accumulate.PercentileCont {
 		v = row.OfFloat(v.Float())
 	}
+	// A float may carry the text that it was read from. Comparable drops that text where it adds no
+	// digits, so that 1.5 and 1.50 share an entry.
 	if f.keepsValues() {
 		v = accumulate.Comparable(v)
 	}
@@ -165,7 +167,8 @@ func (f *counted) result(c *keyed.Call, count int64) (result row.Value, err erro
 		}
 	}
 
-	// min and max get here only if the first entry has no rows, as in an empty tree. Their rank is 0.
+	// min and max get here only if the tree is empty or its first entry has no positive number of rows.
+	// Their rank is 0, and the result is null if the scan finds no row.
 	rank := accumulate.Rank(f.percent, count)
 	err = f.tree.SelectKey(c.Group, c.Key, f.name).Scan(nil, func(e btree.Entry) (more bool, err error) {
 		rows, n := binary.Varint(e.Value)

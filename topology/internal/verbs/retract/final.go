@@ -20,6 +20,9 @@ import (
 // or final_at has passed.
 
 // makeFinal notes that a row will never be taken back. The result of its group stays the same.
+//
+// Unlike change, it need not look for an open group (open.go). If the input can have final rows, the
+// compiler lets no group stay open; see mergesInVerb in package lower.
 func (h *handler) makeFinal(c *keyed.Call, r *record.Record, value []byte) error {
 	if err := h.load(c); err != nil {
 		return err
@@ -136,7 +139,8 @@ func (f *counted) bestTree(c *keyed.Call) *btree.Tree {
 
 // keepBest handles a row with the value v that has become final. min and max need only the best
 // final value. keepBest compares v with the best one so far, and removes one occurrence of the worse
-// of the two from the tree. Other functions keep all values.
+// of the two from the tree. Other functions keep all values. appendKey inverts the keys of max, so
+// the lesser key is the better one for both functions.
 func (f *counted) keepBest(c *keyed.Call, v row.Value) error {
 	if f.function != accumulate.Min && f.function != accumulate.Max || v.IsNull() {
 		return nil
@@ -177,7 +181,8 @@ func (f *counted) removeOne(c *keyed.Call, key []byte) error {
 	return f.tree.Put(btree.Entry{Key: key, Value: f.value})
 }
 
-// drop removes the trees of the call's key.
+// drop removes the trees of the call's key, and its bookmark, which is a cached position in the
+// first tree. Only min and max write a second tree. keepsValues is true for both of them.
 func (f *counted) drop(c *keyed.Call) error {
 	delete(f.bookmarks.byGroup, string(c.Key))
 	err := f.tree.SelectKey(c.Group, c.Key, f.name).DeleteRange(nil, nil)

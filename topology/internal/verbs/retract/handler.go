@@ -50,6 +50,8 @@ type handler struct {
 // those that need only the accumulator. A field whose result comes from a tree gets the accumulator
 // of count_distinct as a placeholder: that is only a number, which Accumulators.Add and
 // Accumulators.Retract leave alone.
+//
+// The caller (compile.go) sets the fields formulas and open afterwards. Both may be nil.
 func newHandler(ctx *verb.Context, columns accumulate.Columns, ttl expiry.TTL) (h *handler, err error) {
 	h = &handler{ctx: ctx, arguments: columns.Bind(ctx), results: make([]row.Value, len(columns))}
 	if h.groups, err = ctx.Table(groupsTable); err != nil {
@@ -79,7 +81,9 @@ func newHandler(ctx *verb.Context, columns accumulate.Columns, ttl expiry.TTL) (
 	return h, err
 }
 
-// Ahead implements step.Ahead.
+// Ahead implements step.Ahead. It prefetches the groups of the records. It prefetches the roots of
+// their trees too, but only if the state often misses the cache (tables.Fetching), because computing
+// those keys does not pay otherwise.
 func (h *handler) Ahead(records []record.Record) int {
 	n := h.groups.Warm(records, h.ctx.Group)
 	if tables.Fetching(h.groups) {
@@ -208,7 +212,8 @@ func (h *handler) apply(c *keyed.Call, r *record.Record, value []byte, weight in
 		}
 		count := h.accumulators.Count(g.accumulator, field.column) + added
 		h.accumulators.SetCount(g.accumulator, field.column, count)
-		// The list has more values than its limit, so the result leaves one out.
+		// The function collects a sorted list (Sorts). The group now has more values than that list
+		// may hold, so the result leaves one out.
 		if field.function.Sorts() && added > 0 && count > field.limit {
 			h.ctx.Notices.Add(notice.CollectCut, 1)
 		}
@@ -237,7 +242,8 @@ func (h *handler) fold(c *keyed.Call, values []row.Value, weight int64) (err err
 }
 
 // evaluate returns the arguments of the aggregates for value, which is one row of the change r. It
-// also fails for a row whose final_at cannot be computed.
+// also fails if the row gives no valid time for the option final_at, which says when its group
+// becomes final.
 func (h *handler) evaluate(r *record.Record, value []byte) (values []row.Value, err error) {
 	defer step.Recover(&err)
 	h.row = *r
@@ -277,7 +283,7 @@ func (h *handler) result(c *keyed.Call) (_ []byte, err error) {
 			return nil, err
 		}
 	}
-	fields, err := h.formulas.Row(h.results, 0)
+	fields, err := h.formulas.Row(h.results, 0) // no columns precede the results of the aggregates
 	if err != nil {
 		return nil, err
 	}

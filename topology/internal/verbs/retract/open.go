@@ -134,6 +134,8 @@ func (all *openGroups) add() *openGroup {
 	return *last
 }
 
+// maxReusedBytes is the greatest size of a group that add reuses. The capacity of a group counts
+// against the limit, so the memory of a large one would use it up for a key that may need little.
 const maxReusedBytes = 1 << 10
 
 // next closes and returns the next open group. If there is none, it empties the list.
@@ -145,8 +147,9 @@ func (all *openGroups) next() *openGroup {
 		}
 	}
 
-	// One barrier can get here twice. The list is empty the second time, and clearing its capacity
-	// again would drop the groups that add is meant to reuse.
+	// keyed.Operator.Barrier is repeated until it has nothing to flush, so one barrier can get here
+	// twice. The list is empty the second time, and clearing its capacity again would drop the
+	// groups that add is meant to reuse.
 	if len(all.list) > 0 {
 		clear(all.list[len(all.list):cap(all.list)])
 		all.list, all.bytes, all.flushed = all.list[:0], 0, 0

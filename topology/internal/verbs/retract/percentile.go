@@ -87,6 +87,7 @@ func (f *counted) interpolate(c *keyed.Call, count int64) (row.Value, error) {
 		return row.Value{}, nil
 	}
 
+	// search.Unneeded is the number of least values on which the result does not depend.
 	search := accumulate.NewInterpolation(f.percent, count)
 	tree, mark := f.tree.SelectKey(c.Group, c.Key, f.name), f.bookmarks.of(c.Key, count)
 	if err := mark.rewind(tree, search.Unneeded()); err != nil {
@@ -95,7 +96,7 @@ func (f *counted) interpolate(c *keyed.Call, count int64) (row.Value, error) {
 
 	below := mark.below
 	search.Skip(below)
-	f.key = append(f.key[:0], mark.key...)
+	f.key = append(f.key[:0], mark.key...) // a copy, because the scan overwrites mark.key
 	err := tree.Scan(f.key, func(e btree.Entry) (more bool, err error) {
 		rows, n := binary.Varint(e.Value)
 		if n <= 0 {

@@ -53,11 +53,12 @@ func (s *State) Reshaped(inputs []*keyed.Reshaping) verb.State {
 
 // Reshape implements keyed.Reshaper.
 func (*State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
-	rewrite := inputs[0].Records(false)
+	rewrite := inputs[0].Records(false) // the values are plain rows, and not changes of a table
 	return rewrite.Migration(func(e verb.Entry) ([]byte, error) {
 		if e.Table != waitingTable {
 			return e.Value, nil
 		}
+		// The encoded record begins at byte 0 of each value in the tree.
 		return btree.RewriteEntries(e.Value, func(row btree.Entry) ([]byte, error) { return rewrite.Stored(row.Value, 0) })
 	})
 }

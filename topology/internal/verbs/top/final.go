@@ -53,6 +53,9 @@ func (k *ranking) publishFinal(c *keyed.Call) (err error) {
 // makeFinal notes that a row will never be taken back. It adds the row to the key's tree in
 // finalTable, drops the final rows that are outranked, and checks again whether the key can expire.
 // A row that cannot be ranked was rejected when it was new, and is ignored.
+//
+// h.read sets h.key and h.text to the row's tree key and JSON, which h.add then uses. h.limit is the
+// cached end of the current key's list, and also holds its changes that are not yet in the tree.
 func (h *retracting) makeFinal(c *keyed.Call, r *record.Record, value []byte) error {
 	ranked := h.read(r, value) == nil
 	if !ranked || h.finals == nil {
@@ -155,8 +158,12 @@ func (h *retracting) Timer(c *keyed.Call, tag []byte) error {
 // expire removes the list of the key, unless one of its rows can still change. Such a row exists if
 // the main tree has more rows than the tree of final rows. If the results of an expired key are to
 // become final (h.final), expire declares them final first.
+//
+// h.finals is not nil here, because a top over a table may have a TTL only if the rows of that table
+// can become final; see expiry.RequireFinalRows.
 func (h *retracting) expire(c *keyed.Call) error {
 	final, err := countRows(h.finals.SelectKey(c.Group, c.Key, nil), math.MaxUint64)
+	// Without a final row, the list is either empty already or has rows that can change.
 	if err != nil || final == 0 {
 		return err
 	}
@@ -174,6 +181,7 @@ func (h *retracting) expire(c *keyed.Call) error {
 		}
 	}
 
+	// The cached end of the list must not apply to a later list of the same key.
 	h.limit.forget()
 	if err := h.forgetSlots(c); err != nil {
 		return err

@@ -34,7 +34,7 @@ func (s *State) NewPacker(normalized bool) *Packer {
 	p := &Packer{codec: codecOf(s.Input), objects: packed.NewObjects(schema)}
 	// Only a column of type row.Any can hold nested objects.
 	if normalized && slices.ContainsFunc(schema.Columns, func(c row.Column) bool { return c.Type == row.Any }) {
-		p.asRead = packed.NewCodec(schema, true)
+		p.asRead = packed.NewCodec(schema, true) // true: AppendJSON sorts the members of objects
 	}
 	return p
 }
@@ -74,7 +74,7 @@ func (p *Packer) Normalized(stored keyed.Entries) keyed.Entries {
 func (p *Packer) LastRow(e verb.Entry, value []byte, by []row.Value) (_ verb.Entry, err error) {
 	var c candidate
 	for _, v := range by {
-		if c.rank, err = appendTerm(c.rank, v, true); err != nil {
+		if c.rank, err = appendTerm(c.rank, v, true); err != nil { // true: descending
 			return e, err
 		}
 	}

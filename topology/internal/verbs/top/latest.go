@@ -33,6 +33,9 @@ func latestProperty() verb.Property {
 // compileWithLatest compiles an operator that may have top.latest. compile handles one without it,
 // and top.latest over a stream with output: rows. The rest must be a plain top-1 over a table,
 // which package latest runs.
+//
+// The value unique of top.latest also declares that no two rows get the same key (Traits.UniqueKey).
+// No row can then hide another, so the compiler need not care about the order of their changes.
 func compileWithLatest(c *verb.Compiler) verb.Compiled {
 	own := c.Args.Get(name)
 	if !own.Get(latestKey).Given() || own.Get("output").Text == rowsOutput && !c.In.Table {
@@ -113,6 +116,7 @@ func (l listOfOne) Result(c *keyed.Call, stored []byte) (_ []byte, err error) {
 		return format.Copy(c.Batch, w.after), err
 	}
 
+	// ranking.result adds the closing bracket.
 	list := &l.top.list
 	list.text = append(append(list.text[:0], '['), stored...)
 	return l.top.result(c)

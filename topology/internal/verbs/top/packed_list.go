@@ -17,7 +17,8 @@ import (
 // most do not, is thus refused after one comparison.
 
 // maxPackedRows is the greatest top.n for which a list is packed. The entry must stay small,
-// because every record of its key reads it.
+// because every record of its key reads it. The number must also stay below slottedFlag, with which
+// it shares a byte.
 const maxPackedRows = 100
 
 const slottedFlag = 0x80
@@ -112,6 +113,8 @@ func repack(entry []byte, convert func(packed []byte) ([]byte, error)) ([]byte, 
 	return l.encode(), err
 }
 
+// codecOf returns the codec of the packed rows. It does not normalize (false), so the JSON of a row
+// has its members in the order of the columns.
 func codecOf(values keyed.Values) *packed.Codec {
 	return packed.NewCodec(values.Writer().Schema(), false)
 }

@@ -98,7 +98,7 @@ func (w *rowWriter) address(c *keyed.Call, slot int) {
 	if w.numbered {
 		result := c.LastResult()
 		result.Key = appendRowKey(c.Batch.Alloc(len(c.Key) + len(",10000"))[:0], c.Key, slot)
-		result.Group = record.NoGroup
+		result.Group = record.NoGroup // the key group of the list does not apply to the new key
 	}
 }
 
@@ -158,7 +158,8 @@ func (l *listing) bySlot(scratch []int, size int) []int {
 	return rows
 }
 
-// publishRows emits the rows that differ from those of the previous list.
+// publishRows emits the rows that differ from those of the previous list. The only row of a list is
+// sent without its old row, because withOld applies only to packed lists, which the keeper emits.
 func (k *ranking) publishRows(c *keyed.Call, emit func([]byte)) error {
 	if !k.several {
 		return k.writer.sendObjects(c, 1, nil, k.list.row(0), emit)
@@ -169,6 +170,8 @@ func (k *ranking) publishRows(c *keyed.Call, emit func([]byte)) error {
 
 	if k.keepsSlots {
 		k.assigner.assign(&k.previous, &k.list)
+		// Keep the greatest due time of the results. If an edit changes the slots to positions,
+		// sendPositions emits at that time, so that its results do not sort before these.
 		k.list.slots.changed = max(k.previous.slots.changed, c.Time)
 	}
 	if err := k.storeSlots(c); err != nil {

@@ -70,6 +70,7 @@ func (h *running) enterLong(p *window.Pane, cell []byte) (listed bool, err error
 			return false, err
 		}
 	}
+	// enter sets h.admitted if it has stored the row in the tree.
 	if err := h.enter(p, cell); err != nil || !h.admitted {
 		return false, err
 	}

@@ -26,8 +26,9 @@ type settings struct {
 	changes bool
 	// asRows is true for top.output: rows. several is then true if a list can have more than one
 	// row, and keepsSlots if a row keeps its key when its position changes. latest is true for
-	// top.latest over a stream. If the lists close, the description of the state (State) omits
-	// these four options, because the stored rows then do not depend on the form of the results.
+	// top.latest over a stream: rows are then not ranked, and each record replaces the row of its
+	// key. If the lists close, the description of the state (State) omits these four options,
+	// because the stored rows then do not depend on the form of the results.
 	asRows, several, keepsSlots, latest bool
 	// until is nil without top.until.
 	until *verb.Expression
@@ -87,8 +88,9 @@ func compileSettings(c *verb.Compiler) (s settings) {
 		s.until = &until
 	}
 	s.ttl = expiry.Compile(c)
-	// Over a table, the results of an expired key become final without the option final, except
-	// with top.output: changes.
+	// Over a table, a key expires only when all its input rows are final, so its results become
+	// final even without the option final. With top.output: changes, the results are a stream, which
+	// has no final rows.
 	s.final = expiry.Final(c, s.ttl.Expires()) || s.ttl.Expires() && c.In.Table && !s.changes
 	s.checkCombinations(c)
 	s.compileRows(c)
@@ -99,7 +101,8 @@ func compileSettings(c *verb.Compiler) (s settings) {
 func (s *settings) diffs() bool { return s.changes || s.several }
 
 // onlyRekeys reports whether the operator only gives rows another key: it emits one unchanged row
-// for each key, has no TTL, and ranks by constants.
+// for each key, has no TTL, and ranks by constants. Over a table, the compiler then assumes that
+// each row passes unchanged unless another has the same key; see verb.Ranked.OnlyRekeys.
 func (s *settings) onlyRekeys() bool {
 	return s.asRows && !s.several && s.placeField == nil && !s.ttl.Expires() && !slices.ContainsFunc(s.terms, term.varies)
 }

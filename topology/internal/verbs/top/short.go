@@ -19,6 +19,8 @@ const shortRows = 64
 // (h.shared). It leaves the same state as the general path, enterLong. listed reports whether the
 // row has entered. done is false for any other list, and nothing has changed then.
 func (h *running) enterShort(p *window.Pane, cell []byte) (done, listed bool, err error) {
+	// The cell (see cellSize) has the number of rows in the tree, and the number of rows that were
+	// ever added. The latter ends the new row's key as a sequence number, which makes the key unique.
 	count, added := binary.BigEndian.Uint64(cell), binary.BigEndian.Uint64(cell[addedAt:])
 	// A list has more than n rows if an edit has lowered n. The general path cuts it.
 	if h.shared || h.n > shortRows || count > uint64(h.n) {
@@ -32,8 +34,8 @@ func (h *running) enterShort(p *window.Pane, cell []byte) (done, listed bool, er
 	}
 	binary.BigEndian.PutUint64(cell[addedAt:], added+1)
 	full, cutoff := count == uint64(h.n), cell[cutoffAt:]
-	// A full list loses its worst row, which becomes the cutoff. last is nil if that is the new
-	// row.
+	// A full list loses its worst row, whose key becomes the cutoff, truncated or padded with zeros.
+	// last is the key of the worst stored row, or nil if the new row is worse still.
 	switch last := h.short.Beyond(); {
 	case !full:
 		count++

@@ -30,7 +30,8 @@ const slotsTable = "slots"
 type slotting struct {
 	// order has the slot of each row, best first. It may be empty if the slots are the positions.
 	order []int
-	// changed is the greatest due time of the list's results, and at least 0.
+	// changed is the greatest due time of the list's results, and at least 0. sendPositions needs it
+	// to date the results that renumber the list.
 	changed int64
 }
 
@@ -188,9 +189,11 @@ func (k *ranking) loadSlots(c *keyed.Call, l *listing) error {
 	if err := l.slots.decode(stored); err != nil {
 		return err
 	}
+	// More rows were emitted than fit into maxTiedBytes now, so the previous list cannot be rebuilt.
 	if len(l.slots.order) > len(l.ends) {
 		return step.Fatal(errTiesTooLarge)
 	}
+	// Each emitted row has a stored slot. A list without stored slots has emitted at most maxRows.
 	l.cut(cmp.Or(len(l.slots.order), maxRows))
 	return nil
 }
@@ -230,6 +233,7 @@ func (k *ranking) renumber(c *keyed.Call) error {
 		return step.Fatal(err)
 	}
 
+	// storeSlots deletes the stored slots only if it finds them in the previous list.
 	k.previous.slots, k.list.slots = k.list.slots, slotting{}
 	return step.Fatal(k.storeSlots(c))
 }
@@ -240,6 +244,8 @@ func (k *ranking) renumber(c *keyed.Call) error {
 func (k *ranking) sendPositions(c *keyed.Call) error {
 	byPosition := k.list
 	byPosition.slots = slotting{}
+	// No row leaves the list, so each replaced row continues under another key. MarksMoves is true
+	// if the compiler has asked the operator to mark such changes.
 	moves := func(int) bool { return k.ctx.MarksMoves }
 	blank := c.BlankAt(k.list.slots.changed)
 	emit := func(value []byte) { c.EmitLike(&blank, value) }

@@ -25,10 +25,10 @@ import (
 // rows share a place, so that a list can have more than n rows. After restart, its method admits is
 // called for each row, best first, and reports whether that row still belongs to the list.
 
-// A cell has the number of rows in its tree and the number of rows that were ever put there, each as
-// a big-endian uint64. The cutoff follows: the first bytes of the best key that was removed, padded
-// with zeros. The cutoff is valid only if the two numbers differ, which shows that a row was
-// removed.
+// A cell has the number of rows in its tree and the number of rows that enter has ever offered to
+// it, each as a big-endian uint64. The cutoff follows: the first bytes of the best key that was
+// discarded, padded with zeros. The cutoff is valid only if the two numbers differ, which shows that
+// a row was discarded.
 const (
 	addedAt, cutoffAt = 8, 16
 	cutoffSize        = 48
@@ -46,7 +46,8 @@ func renderCell(dst, cell []byte) ([]byte, error) {
 type lists struct {
 	*ranking
 	// slack is the number of rows beyond n that a tree may have before it is cut back to n. It is n
-	// for a list that closes, and 0 for one that emits each change.
+	// for a list that closes, so that one scan of the tree cuts many rows. It is 0 for a list that
+	// emits each change, which must know at once whether a row has entered.
 	slack int
 	// call, key and value are those of the last Read. key is the row's key in the tree, which is
 	// built in stages: l.Read sets it to the rank, l.passes appends the due time and the origin, and
@@ -206,6 +207,9 @@ func (*lists) Seal(*window.Pane, []byte) error { return nil }
 // Move implements window.Contents. It moves the rows of one pane to another, and cuts the combined
 // list if that has more than n rows. notice.TopCut counts at most n of the moved rows, because
 // qualifies has counted those beyond n when they arrived.
+//
+// The pane to is the running total of a cumulative window. No record is added to it directly, so
+// its cutoff is never tested, and Move need not update the second number of its cell.
 func (l *lists) Move(to *window.Pane, cell []byte, from *window.Pane, fromCell []byte) ([]byte, error) {
 	if len(cell) != cellSize || len(fromCell) != cellSize {
 		return nil, errCorrupt

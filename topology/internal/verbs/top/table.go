@@ -72,6 +72,7 @@ func newRetracting(s *State, r *ranking) (verb.Operator, error) {
 		}
 		h.finals = btree.New(table)
 	}
+	// Without event time, a TTL goes by an estimated watermark, which checkpoints must then store.
 	o, err := keyed.New(r.ctx, keyed.Options{Ordered: s.Timed, Estimates: r.ttl.Estimated()}, h)
 	return tableOperator{o, h}, err
 }
@@ -112,10 +113,12 @@ func appendIdentity(dst, text []byte) []byte {
 }
 
 // Record implements keyed.Handler. It retracts the old row of the change, inserts the new one, and
-// emits a result if either lies within the list. An old row that cannot be ranked was rejected when
-// it was new, and is not in the tree. Its error waits for the checkpoint before on_error applies,
-// and Record only cancels that error; see package failing. If the new row is rejected, the old one
-// is still taken back.
+// emits a result if either lies within the list. If the new row is rejected, the old one is still
+// taken back.
+//
+// The error of a rejected row is held until the next checkpoint, and on_error applies only if the
+// row still exists then; see package failing. An old row that cannot be ranked was rejected when it
+// was new, and is not in the tree. So for such a row, Record only cancels the held error.
 func (h *retracting) Record(c *keyed.Call, r *record.Record) error {
 	before, after, err := change.Rows(r.Value)
 	if err != nil {
@@ -273,6 +276,8 @@ func (h *retracting) count(delta recount) error {
 	if h.limit.excludes(h.key) {
 		return h.countBelow(delta)
 	}
+	// The listing of a list that is bounded by bytes (byBytes) may omit the text of a row, and read
+	// it from the tree when a result needs it. A retracted row may be gone by then, so keep a copy.
 	if h.byBytes && delta.removed > 0 {
 		h.omitted.noteRetracted(h.key, h.text)
 	}
@@ -311,6 +316,7 @@ func (h *retracting) add(tree *btree.Tree, c recount) (found bool, err error) {
 func (h *retracting) readList() (below bool, err error) {
 	h.beginList()
 	below, err = h.scanList()
+	// No deferred row ranks better than d.best. If that is below the list, the scan has missed none.
 	if d := h.limit.deferred; err != nil || d == nil || h.limit.excludes(d.best) {
 		return below, err
 	}

@@ -140,7 +140,8 @@ type State struct {
 	Slots   bool `json:"slots,omitempty"`
 	// Packed is true if each list is one entry.
 	Packed bool `json:"packed,omitempty"`
-	// Latest is true if each record of a stream replaces the row of its key.
+	// Latest is true for top.latest over a stream. The list of a key then has one row, and each
+	// record replaces that row regardless of its rank.
 	Latest bool `json:"latest,omitempty"`
 	// ByOffset is true if top.by reads the Kafka offset, as it does in a top that keeps the last
 	// row of each key by time. EditsAsAggregate recognizes such a top by it.
@@ -222,7 +223,8 @@ func (s *State) Tables() []verb.TableSpec {
 func (s *State) Closes() bool { return s.Window != nil || s.HasDeadline() && !s.Table }
 
 // renderRows appends the rows in a node of a tree for "weir state", and returns nil for an inner
-// node. Over a table, an entry stands for a number of equal rows, which are shown one by one.
+// node. Over a table, an entry stands for a number of equal rows, which are shown one by one, up
+// to maxRows of them.
 func (s *State) renderRows(dst, node []byte) ([]byte, error) {
 	entries, err := btree.Leaf(node)
 	if err != nil || len(entries) == 0 {
@@ -309,10 +311,14 @@ func compile(c *verb.Compiler) verb.Compiled {
 			return state.operator(ctx, r, arrival)
 		},
 	}
+	// CanLend lets the table of the results use the packed lists in place of its own copy of the
+	// rows. Lists that expire cannot serve for that, because the table may keep their rows longer.
 	compiled.Traits.Ranked = verb.Ranked{
 		Rows: s.asRows, Numbered: s.several, CanLend: state.Packed && !state.Expires, Latest: s.latest,
 		ByPosition: s.several && !s.keepsSlots, OnlyRekeys: state.Table && s.onlyRekeys(),
 	}
+	// Only if a list has several rows as separate results do their keys get a number. KeyMeans
+	// describes those new keys, and Does omits top.row_key, which chooses the number.
 	if s.several {
 		compiled.Does, compiled.KeyMeans = describeRows(c.Args), RowKeyMeans(cmp.Or(c.In.Made["key"], "key"))
 	}

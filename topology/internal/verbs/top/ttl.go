@@ -26,10 +26,13 @@ func (s *State) Compare(stored verb.State) (c verb.Comparison) {
 	c.Refusal = s.difference(was)
 	switch {
 	case c.Refusal != "":
+	// Only packed lists can lose their TTL. For trees, ExpiryRefusal refuses that below.
 	case s.endsTTL(was):
 		c.Notes = []string{"keys no longer expire"}
-	case was.Expires:
+	case was.Expires: // the stored keys had ttl or final_at
 		c.Refusal = s.ExpiryRefusal(was.KeysState)
+	// In the last two cases, the edit adds a first ttl. The restore starts it for packed lists of
+	// one row (startsTTL), but not for other lists.
 	case s.startsTTL(was):
 		c.Notes = []string{"keys now have a TTL, which starts for all stored keys"}
 	case s.HasTTL():
@@ -90,7 +93,8 @@ func (h *expiring) Ahead(records []record.Record) int {
 
 // Record implements keyed.Handler. It applies on_late to a record that is due after its final_at.
 // It ranks the row before it renews the key, so that a rejected record changes no state. If the key
-// has expired but its timer has not fired yet, the old list is removed first.
+// has expired but its timer has not fired yet, the old list is removed first. A tombstone is no
+// row of a stream, so it is ignored and renews nothing.
 func (h *expiring) Record(c *keyed.Call, r *record.Record) error {
 	if r.Value == nil {
 		return nil

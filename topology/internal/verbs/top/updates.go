@@ -111,6 +111,9 @@ func (h *keeper) merge(u *update) error {
 
 // emitUpdates emits the updates as changes of the table. If a list can have several rows, it skips
 // an update that leaves its row the same.
+//
+// A result normally gets the time of the call as its timestamp. With top.latest, each record
+// replaces the row of its key, and the result keeps that record's own timestamp and due time (Pass).
 func (h *keeper) emitUpdates(c *keyed.Call) (err error) {
 	emit := func(value []byte) { c.Emit(value, c.Time) }
 	if h.latest {
@@ -153,7 +156,7 @@ func (h *keeper) emitUpdates(c *keyed.Call) (err error) {
 // from a deleted one (ctx.MarksMoves), send marks the change as a move: the old row continues at
 // the next position. That does not hold for the last position, n, whose old row leaves the list.
 func (h *keeper) send(c *keyed.Call, u *update, before []byte, emit func([]byte)) {
-	c.ReturnTo(u.cause)
+	c.ReturnTo(u.cause) // c may be at a later record, and the result must come from u.cause
 	h.writer.send(c, u.slot, before, h.after, emit)
 	if h.ctx.MarksMoves && before != nil && u.slot < h.n {
 		change.MarkMoved(c.LastResult())

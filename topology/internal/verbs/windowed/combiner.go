@@ -28,6 +28,8 @@ func compileCombiner(c *verb.Compiler, columns accumulate.Columns, s *State) *ve
 		combine.Refuse(c, "a sum or a variance of distinct values needs every value; remove pre_aggregate")
 	default:
 		spec, _ := json.Marshal(s.Window.Spec) // these types always marshal
+		// Operators with the same Form can merge each other's partial results. Checkpoints store a
+		// digest of this text, so it must not be reworded.
 		return &verb.Combiner{
 			Form: "window 1 " + string(spec) + s.Fields.Form(), Enabled: c.Args.Get(combine.Option).Text != "false",
 			New: func(ctx *verb.Context) (verb.Operator, error) { return newCombiner(ctx, columns, s) },

@@ -30,10 +30,12 @@ type State struct {
 // comparison of two pipelines uses it to warn of edits that could lose or repeat waiting results.
 func (*State) Waiting() ordering.Waiting { return ordering.Always }
 
-// Sorting implements ordering.Sorter.
+// Sorting implements ordering.Sorter. inStep is false because a result need not have the due time of
+// an input record, so the planner must not take the results for sorted.
 func (s *State) Sorting() (sorts, inStep bool) { return s.Window.Ordered(), false }
 
-// Tables implements verb.State.
+// Tables implements verb.State. The tables of distinct values are Unchecked, which saves hashing the
+// key of each write. In return, the code that uses them must wrap their errors with step.Fatal.
 func (s *State) Tables() []verb.TableSpec {
 	tables := s.Window.Tables(s.Input, func(dst, cell []byte) ([]byte, error) {
 		a, err := accumulate.New(s.Fields)
@@ -69,7 +71,9 @@ func (s *State) Reshaped(inputs []*keyed.Reshaping) verb.State {
 	return &reshaped
 }
 
-// Reshape implements keyed.Reshaper.
+// Reshape implements keyed.Reshaper. It converts the buffered input records to the new columns. Each
+// holds a single row and not a change of a table, hence Records(false). The other tables hold no
+// input records, so Migration needs no function for them.
 func (*State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
 	return inputs[0].Records(false).Migration(nil)
 }

@@ -14,10 +14,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Both tables have a tree for each key. In rowsTable, the tree maps the time and the digest of a
-// row to its big-endian number of copies and the row. In sessionsTable, it maps the end of an open
-// session to its start, and its big-endian numbers of rows and of bytes. record.AppendTime writes
-// the times.
+// rowsTable and sessionsTable have a tree for each key. In rowsTable, the tree maps the time and the
+// digest of a row to its big-endian number of copies and the row. In sessionsTable, it maps the end
+// of an open session to its start, and its big-endian numbers of rows and of bytes.
+// record.AppendTime writes the times. refill.go explains progressTable.
 const rowsTable, sessionsTable = "rows", "sessions"
 
 const timeSize, countSize = 8, 8

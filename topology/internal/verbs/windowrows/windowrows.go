@@ -68,6 +68,8 @@ func compile(c *verb.Compiler) verb.Compiled {
 	}
 
 	input, time := c.In.Fields, c.Expression(section.Get("time"))
+	// OnArrival only asks for no sorting stage before the operator, which sorts the changes itself;
+	// see newOperator.
 	return verb.Compiled{
 		Output: window.RowsWithBounds(c, section), State: state, Time: verb.OnArrival, Tables: verb.Changes,
 		Traits: verb.Traits{Label: "window"},

@@ -13,7 +13,8 @@ import (
 // Suppose that an edit changes a count over the table shops from key: city to key: country. The
 // table gets Backfill and MarkRows, so it sends each stored row once more. The count gets
 // Recompute, and starts empty. The actions called Keep... save the parts of a reader's state that
-// the table cannot provide again. list.go explains the method effects.
+// the table cannot provide again. list.go explains the method effects. The Keep... actions declare
+// none, because each comes together with a Migrate or MarkRows, which has the entries rewritten.
 //
 // ../../doc.go defines "final row" and "stage".
 

@@ -13,7 +13,8 @@ import (
 //
 // An unchanged aggregate gets only Continue and Regroup from this file, and can open its stored
 // files as they are. If an edit adds a sum, it also gets Migrate, and the restore rewrites each
-// entry. The method effects tells the restore such consequences in advance; see list.go.
+// entry. The method effects tells the restore such consequences in advance; see list.go. Resort and
+// RevisePairs change entries too, but declare no effect, because they come together with a Migrate.
 //
 // ../../doc.go defines "top" and "backfill".
 

@@ -28,6 +28,7 @@ type Walk = func(step string, visit func(verb.Entry) error) error
 // new one. If t.Empty is set, the entries of the stored step are discarded. c must be an unused
 // Converter of t.
 func All(t *decision.Transition, c *Converter, walk Walk, emit func(verb.Entry) error) error {
+	// This check looks for a timer in the entries as they are stored, so it takes the unwrapped walk.
 	if err := refuseUnsentRows(t, walk); err != nil {
 		return err
 	}

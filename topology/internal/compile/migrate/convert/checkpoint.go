@@ -123,10 +123,11 @@ func asCompared(t *decision.Transition, c *Converter, files Walk) Walk {
 			entries = (&star.Checkpoint{Layout: l, Stored: stored, Groups: c.from, Scratch: c.scratch}).Unfold(step)
 		} else if copiesBorrowed(t, step) {
 			lent := borrowed.Rows(plan, step, conversion.Entries(stepname.Owner(step), stored, c.from), c.from)
+			// A top with several rows for each key has all rows of its table. A top-1 may have started
+			// empty while its table kept older rows, which must be added; see stage/borrowed.go.
 			if inspect.RanksSeveral(plan, step) {
 				return lent(visit)
 			}
-			// The table of a top-1 may have stored rows of its own besides the borrowed ones.
 			entries = stage.WithOwnRows(lent, entries)
 		} else if top := action.Get[action.AddListTimers](t.Actions); top.Is != nil {
 			entries = top.Is.WithTimers(top.Was, entries, c.from, c.taken)
@@ -146,6 +147,8 @@ func withOmitted(all decision.OmittedTables, c *Converter, walk Walk) Walk {
 			return walk(step, visit)
 		}
 
+		// The result must look like a part of the checkpoint, so it keeps the checkpoint's number of
+		// key groups and its time. c regroups it later, like any stored entry.
 		converter := New(&table.Owner, c.from, c.from, c.taken, c.taken)
 		converter.UseScratch(c.scratch)
 		entries := func(emit func(verb.Entry) error) error { return All(&table.Owner, converter, walk, emit) }

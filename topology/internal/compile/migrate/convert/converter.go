@@ -63,12 +63,16 @@ func New(t *decision.Transition, from, to int, stored, now time.Time) *Converter
 		maps.Copy(c.shared, c.migration.Initial)
 	}
 	c.migration = withWaitingRecords(t.Waiting(), c.migration)
-	// Queued records need new sort keys if their source gets another clock ("carried"), or with the
-	// action Resort. The queue is then rebuilt even if the key groups stay the same.
+	// If a source gets another clock, the times of its queued records cannot be compared with new
+	// ones. Those records are "carried": they move before all new records (keyed/carried.go). That
+	// applies to the step's own queue (Waiting), and to those that it takes over (Inherited). The
+	// action Resort gives queued records new sort keys. In both cases, the queue is rebuilt even if
+	// the key groups stay the same.
 	carries := t.Waiting().IsCarried() || slices.ContainsFunc(t.Inherited(), (*action.WaitingRecords).IsCarried)
 	if resort := action.Get[action.Resort](t.Actions).Keys; carries || resort != nil {
 		c.regroupers[keyed.QueueTable().Name] = keyed.Requeuing{Carries: carries, Resort: resort}.Regrouper(to)
 	}
+	// KeepMarks is the default: the edit neither starts nor ends a scan of this step's table.
 	if t.Marking() != stage.KeepMarks {
 		c.marker = stage.NewMarker(t.Marking())
 	}

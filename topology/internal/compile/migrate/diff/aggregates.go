@@ -41,8 +41,8 @@ func (p Pair) SameValue(was, is string) bool {
 }
 
 // Argument returns the expression tree for text, the argument of an accumulator of o. Step.Parts
-// has the compiled arguments. It also searches the new step, because package match may have given a
-// stored argument the new spelling.
+// has the compiled arguments. It also searches the new step, because package migrate/match, which
+// pairs the stored steps with the new ones, may have given a stored argument the new spelling.
 func (p Pair) Argument(o *blueprint.OperatorBlueprint, text string) steps.Tree {
 	parts := slices.Concat(o.Step.Parts, p.Is.Step.Parts)
 	if i := slices.IndexFunc(parts, func(v steps.Value) bool { return v.Text == text }); i >= 0 {
@@ -69,7 +69,8 @@ func resultOwners(before, now *blueprint.Blueprint, was, is *blueprint.OperatorB
 
 // RenamedResults maps the new name of each renamed column to its stored name, as in {revenue:
 // total}. It covers the stage Rows of an aggregate, and leaves other steps to renamedRanked. Match
-// gives the index of the stored accumulator that each new one continues, or -1.
+// gives the index of the stored accumulator that each new one continues, or -1. Neither was nor is
+// may be nil.
 func RenamedResults(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) map[string]string {
 	p, ok := resultOwners(before, now, was, is)
 	if !ok {

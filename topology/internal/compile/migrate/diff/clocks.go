@@ -66,7 +66,8 @@ func ChangedTimeForm(before, now *blueprint.Blueprint, was, is *blueprint.Operat
 
 // EndsTTL reports whether the edit removes the TTL of an aggregate or a top. The result is true
 // only if the current row of each key can be computed from the state of the new step, as it can
-// from accumulators; see inspect.RowHolderOf.
+// from accumulators; see inspect.RowHolderOf. HasTTL examines the stored step, and takes the new
+// plan only for the verbs that decode the description of its state.
 func (p Pair) EndsTTL() bool {
 	return inspect.HasTTL(p.Now, p.Was) && inspect.RowHolderOf(p.Now, p.Is) != nil && !inspect.KeysExpire(p.Is)
 }
@@ -79,6 +80,7 @@ func (p Pair) EndsTTL() bool {
 // An example is a count with a TTL that feeds only HAVING and a sink. Its expired groups stay in
 // the topic, and its table can continue as an ordinary one.
 func (p Pair) EndsFinalRows() bool {
+	// A step that mirrors the table has made its state from the table's rows, so it is such a reader.
 	keepsExpired := func(o blueprint.OperatorBlueprint) bool { return slices.Contains(o.Mirrors, p.Was.Name) }
 	return p.Was.StateKind == stage.Rows && !p.Was.Copied && p.Owners().EndsTTL() &&
 		!slices.ContainsFunc(p.Before.Operators, keepsExpired)

@@ -45,6 +45,7 @@ func (c *ColumnPaths) SameWhereRead(stored, current string, reshapings []*keyed.
 	// use collects the stored columns that can affect a result. column[0] is the name of a column.
 	for side, values := range inputs {
 		use, read := needed.Columns{}, inspect.ReadFromStored(c.whole.To, is, side)
+		// The comparison of single columns needs the graph of the new plan; see sameOperator.
 		if len(values.Columns) == 0 || blueprint.GraphOf(c.whole.To) == nil {
 			use = needed.All()
 		}
@@ -101,6 +102,9 @@ func (c *ColumnPaths) SameStream(a, b, name string) bool {
 // sameOperator compares how x and y compute one column, and then the input columns that it needs.
 // For net = total - tax, those are total and tax, and any that y reads for its key or its options.
 // The formulas of its other columns do not count.
+//
+// Only the graph tells which columns y reads, so the new plan must have one: it must have been
+// compiled, and not parsed from a checkpoint.
 func (c *ColumnPaths) sameOperator(x, y *blueprint.OperatorBlueprint, name string) bool {
 	was, is := x.Step, y.Step
 	if !was.SameOptions(is) || !was.Column(name).Same(is.Column(name)) || x.Key != y.Key {

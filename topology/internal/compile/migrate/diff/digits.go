@@ -59,9 +59,11 @@ func digitCast(was, is steps.Tree) (_ keyed.Cast, ok bool) {
 // StoredDigitEdits returns the conversions of the timestamps in the state of a step.
 //
 // If its rows can be retracted, a column that is read is not converted, because its readers must
-// take back the value that they got. A column whose stored type stays the same is not converted then
-// either. A stage that sorts only for a sink needs no conversion, because its records are already
-// encoded.
+// take back the value that they got. An unread column of such rows is converted only if the row
+// could not hold it otherwise, because it changes between a number and a text. From 6 digits to 9,
+// for example, it stays a text, and its stored value can stay too.
+//
+// A stage that sorts only for a sink needs no conversion, because its records are already encoded.
 func (p Pair) StoredDigitEdits(side int, stored, now keyed.Values) keyed.Edits {
 	if blueprint.GraphOf(p.Now) == nil || inspect.SortsResults(p.Is) {
 		return keyed.Edits{Renamed: map[string]string{}}

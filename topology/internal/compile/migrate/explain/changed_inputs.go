@@ -26,6 +26,7 @@ func warnOfChangedInputs(before, now *blueprint.Blueprint, list decision.List) {
 	for _, t := range list.Continuing() {
 		p := diff.NewPair(before, now, before.Operator(t.From), now.Operator(t.To))
 		// Only a step that combines records can mix them, and only if a step upstream has changed.
+		// p.Is is nil if withFormerLookups has returned a form that lacks the step.
 		if p.Is == nil || !combinesRecords(p.Is) || p.SameSteps() {
 			continue
 		}

@@ -118,7 +118,8 @@ func adviseOwnInput(now *blueprint.Blueprint, list decision.List, blocked recomp
 		causes = append(causes, o.Stream)
 	}
 	// A Collateral table is no cause: it loses its state only together with another. Follows
-	// reports whether a blocked reader lies downstream of a table.
+	// reports whether a blocked reader lies downstream of a table. Changes[0] exists, because the
+	// first change of a transition describes the step itself.
 	for _, t := range list {
 		if len(t.Resuming) == 0 || t.Changes[0].Collateral {
 			continue

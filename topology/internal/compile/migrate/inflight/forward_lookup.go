@@ -21,8 +21,9 @@ import (
 
 // If an edit changes a lookup from ON shop = code to ON branch = code, the records that wait in it
 // have the wrong keys. This file takes them out, and passes them through the lookup's new key step.
-// The lookup's stored table has the wrong keys too. If no backfill can provide the table again
-// (Reenter.WithTable), its stored rows are taken out and get new keys as well, before the stream.
+// The lookup also stores each row of its table under the value that ON compares, here code. An edit
+// may change that side of ON too, so the rows cannot stay either. Normally a backfill provides them
+// again. Otherwise (Reenter.WithTable), they are taken out and get new keys, before the stream.
 //
 // The checkpoint has a record in the lookup's state, in flight at the receiver, or in flight at the
 // sender. The age of a record is a sort key that puts those three in this order, oldest first. It
@@ -192,8 +193,9 @@ func (e *reentering) addRecord(r record.Record, age []byte) error {
 // value. The place of a row identifies it in the stored lookup: it has the key under which the row
 // was stored, and the row's own key.
 func (e *reentering) addRow(r record.Record, age []byte) error {
-	// Unless the stream is Scattered, several lanes have a copy of the row. It must enter only
-	// once, so place is nil for the copies beyond the first lane, as it is after an error.
+	// A lookup whose stream is not Scattered has kept the order of that stream by sending the whole
+	// table to each of its lanes (join/lanes.go). The row must enter only once, so place is nil for
+	// the copies beyond the first lane, as it is after an error.
 	place, err := e.Join.UnwrapRow(&r, !e.Scattered)
 	if place == nil {
 		return err

@@ -145,7 +145,8 @@ func misreadsInFlight(
 	}
 	order := diff.NewPair(before, now, before.Operator(was.Name+stepname.Order), now.Operator(was.Name+stepname.Order))
 	// Records for a stage that sorts only for a sink are already encoded. They need such a stage
-	// again, with the same topic or the same encoding.
+	// again, with the same topic or the same encoding. The exception is a record for the encoding
+	// step before that stage, which is still a plain input.
 	if inspect.SortsResults(order.Was) && p.Steps[d.Target.Index].Role != dag.RoleEncode {
 		return !inspect.SortsResults(order.Is) || order.RedirectsResults()
 	}

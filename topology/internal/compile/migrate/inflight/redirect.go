@@ -23,6 +23,10 @@ import (
 
 // Redirect returns the stored destinations of in-flight records after the actions of list. A
 // destination gets FormerPrefix if its step cannot take the records and no backfill replaces them.
+//
+// The order matters. afterConversion gives the names by which the transitions know the stored
+// steps. withSharers adds destinations that the later calls must see too. withSortedCopies comes
+// last, because it changes those names into the ones of the new plan.
 func Redirect(list decision.List, destinations []string) []string {
 	destinations = afterConversion(list, destinations)
 	destinations = withSharers(list, destinations)
@@ -89,7 +93,8 @@ func afterBackfill(list decision.List, destinations []string) (remaining []strin
 // withoutDroppedStars leaves out the steps of a star whose state is dropped. In a star, a row of
 // the left table (a fact) sends a question to each joined table, and waits for the answers. The
 // records in flight are such questions and answers. Without the stored state, a fact would wait
-// forever for the rest of them.
+// forever for the rest of them. This concerns only a step that starts empty in the new pipeline.
+// A removed step, whose To is "", keeps its destination.
 func withoutDroppedStars(list decision.List, destinations []string) []string {
 	return slices.DeleteFunc(destinations, func(name string) bool {
 		return slices.ContainsFunc(list, func(t decision.Transition) bool {

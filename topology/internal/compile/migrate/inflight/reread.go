@@ -74,6 +74,7 @@ func NewRereading(p *physical.Plan, before *blueprint.Blueprint, list decision.L
 func (r *Rereading) Precedes(destination, other string) bool {
 	first, found := r.nodeOf(destination)
 	second, foundOther := r.nodeOf(other)
+	// among(nil) ends no path, so reach returns first and all nodes downstream of it.
 	return found && foundOther && slices.Contains(flow{Blueprint: r.before}.reach(among(nil), first), second)
 }
 
@@ -201,6 +202,9 @@ func (r *Rereading) addressBranch(was, is flow, n dag.Owner) (addresses []string
 	// or those beside it, but not both. If a split at price 100 moves to 200, an order of 150 has
 	// been refused by the old filter of one branch, and would be refused by the new filter of the
 	// other.
+	//
+	// An operator that a shortcut has merged with an equal one (sharesState) is refused too. It has
+	// no state of its own, so the stored paths do not show which state the record has reached.
 	wasToward, wasBeside := was.sides(stored)
 	toward, beside := is.sides(cut)
 	if slices.ContainsFunc(toward, is.stores) || slices.ContainsFunc(wasBeside, was.sharesState) {

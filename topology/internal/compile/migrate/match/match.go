@@ -38,6 +38,11 @@ func Released(stored, now *blueprint.Blueprint) released.Conversion {
 // Plans finds the stored step, key and expressions that correspond to each new one. Verbs compare
 // the descriptions of their state by equality, so each stored part that matches gets the new
 // description. Plans works on copies of both plans. The result has no transitions yet.
+//
+// The result has the stored plan twice. Stored has only the changes of spelling. Before also follows
+// renamed columns into the arguments and keys of aggregates (accumulators.go). RespelledKeys turns
+// on the rule SharedKeysHaveOneForm of package rules, because the bytes of a key may depend on the
+// key form in one spelling and not in another.
 func Plans(before, now *blueprint.Blueprint) *decision.Comparison {
 	c := &decision.Comparison{Now: blueprint.Clone(withFormerNames(before, now)), Stored: blueprint.Clone(before)}
 	keys := newKeyMatcher(before, c.Now)

@@ -52,7 +52,7 @@ func (p *planner) needsNoExpiredRows(o *dag.OperatorNode) bool {
 		return false
 	}
 
-	was := p.before.Operator(p.list.To(o.Name).From)
+	was := p.before.Operator(p.list.To(o.Name).From) // not nil, because no step is unfit
 	if !p.sameTable(was.From[0], o.From[0]) {
 		return false
 	}
@@ -97,6 +97,10 @@ func (p *planner) computeOpenRows(o *dag.OperatorNode) error {
 // carryFinalRows makes the restore drop the state of o, except for the final rows that share their
 // keys with open rows; see ../convert/final_rows.go. It reports a loss if those final rows cannot
 // be converted, and one if the last change of an expired row may still wait in o.
+//
+// The table of the results of o gets the same action KeepFinalRows. It needs the results of those
+// final rows, and must send no tombstones for their keys. If an earlier backfill of o is Unfinished,
+// the open rows of a key may still be to come, so all final rows are kept.
 func (p *planner) carryFinalRows(o *dag.OperatorNode, carrier action.FinalCarrier) {
 	t, rows := p.list.To(o.Name), p.list.To(o.Name+stepname.Rows)
 	f := &action.KeepFinalRows{
@@ -123,7 +127,7 @@ func (p *planner) carryFinalRows(o *dag.OperatorNode, carrier action.FinalCarrie
 	// --drop-state for this step (Unconverted) must always succeed, so it gets the loss instead.
 	case p.wasSorted(o.From[0]) && !slices.Contains(p.before.Unconverted, t.From):
 		f.Strict = true
-		t.Do(action.CheckValues{})
+		t.Do(action.CheckValues{}) // declares that the restore can fail for a stored entry
 		t.Note(decision.NeedsStop)
 	default:
 		t.Lose(recomputedStateNeedsNoExpiredRows, verb.Incompatible,

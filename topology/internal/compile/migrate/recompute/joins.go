@@ -131,9 +131,13 @@ func (p *planner) rejoin(o *dag.OperatorNode, stream *action.KeepStream, reason 
 		action.RefuseInFlight{},
 		stream,
 	)
+	// The restore filters the stored entries, so that only the stream is left. The note tells the user
+	// to stop the job gracefully, because RefuseInFlight fails the restore if a record is in flight.
 	migrateFirst(t, stream.Join.KeepStream)
 	t.Note(decision.NeedsStop)
 
 	p.work.Version = backfill.SecondVersion
+	// The table of the results keeps its keys, so that a sink gets a tombstone for each key that has
+	// no new row.
 	p.replaceResults(o)
 }

@@ -40,8 +40,9 @@ func mayShareKeys(o *dag.OperatorNode) bool {
 
 // keepOrder lets the rows of a computed last_row operator keep their places. The restore reads the
 // places from the operator's stored entries, and drops the entries only afterwards. So keepOrder
-// clears Transition.Empty, which would discard them unread. It warns if the stored places are
-// missing or do not apply, because an older row may then win.
+// clears Transition.Empty, which would discard them unread, and adds Regroup, so that they follow a
+// change in the number of key groups. It warns if the stored places are missing or do not apply,
+// because an older row may then win.
 func (p *planner) keepOrder(o *dag.OperatorNode) {
 	if !mayShareKeys(o) {
 		return
@@ -146,9 +147,10 @@ func warnOfDatedPairs(t *decision.Transition, o *dag.OperatorNode) {
 // changesClock reports whether the edit gives the records of a stream their timestamps from another
 // clock. A source "shows" its event time if results have that time as their Kafka timestamp.
 //
-// It is also true if a source loses an event time that it never showed. The records that have
-// waited since before that edit are aged when they are processed (latest.Version.Of). If the stored
-// rows were not aged too, they would win over those newer records.
+// It is also true if a source loses an event time that it never showed, although its results keep
+// their timestamps. Records may be waiting in the state at that edit. When last_row processes them,
+// it ages them, which makes them older than all new rows (latest.Version.Of). If the stored rows
+// were not aged too, they would win over those records, which came after them.
 func changesClock(before, now *blueprint.Blueprint, stream string) bool {
 	return slices.ContainsFunc(blueprint.GraphOf(now).Sources, func(s dag.SourceNode) bool {
 		had, known := blueprint.ShowedEventTime(before, s.Name)

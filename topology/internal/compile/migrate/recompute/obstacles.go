@@ -13,7 +13,8 @@ import (
 // table. No backfill can compute that reader, so the table must start empty, and the count with it.
 // The user then sees three losses with one cause. This file finds the steps that must lose their
 // state together, and names the cause. It marks the count's loss as collateral, which means that
-// the count alone could have continued.
+// the count alone could have continued. Messages do not list such a loss while they list its cause,
+// because the user may still avoid both.
 //
 // ../../doc.go defines "backfill".
 

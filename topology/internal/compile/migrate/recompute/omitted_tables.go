@@ -38,6 +38,7 @@ func addOmittedTables(c *decision.Comparison) {
 			addOmittedTable(c, owner, table)
 		}
 	}
+	// The new tables now have stored predecessors, with which they must be paired.
 	c.Pairs = diff.PairsOf(c.Before, c.Now)
 }
 
@@ -57,6 +58,8 @@ func addOmittedTable(c *decision.Comparison, owner *decision.Transition, table *
 	blueprint.SetState(&stored, state)
 	blueprint.InsertBeforeReaders(c.Before, stored)
 	assumeSinkKeys(c, stored.Name)
+	// The plan lists the columns that older rows of a table lack (blueprint.Lacking). The restore
+	// makes this table from converted entries, so that list must use the new column names.
 	renameHiddenNulls(c, owner)
 
 	is := c.Now.Operator(owner.To)
@@ -126,8 +129,8 @@ func withOmittedTables(c *decision.Comparison, stored *blueprint.Blueprint) *blu
 // those tables (Checkpoint.Omitted).
 //
 // The exception is a new table that reads its rows from its top (borrowed.IsTable). It needs no
-// rows of its own, unless a scan must mark them. If its marking is KeepMarks, no scan does, so it
-// does not get the list.
+// rows of its own, except in a backfill, for which the restore marks each row that the scan must
+// send. With the marking KeepMarks the restore marks no row, so the table does not get the list.
 func noteOmittedTables(c *decision.Comparison) {
 	for _, t := range c.List {
 		if table := c.Omitted[t.From+stepname.Rows]; table != nil && t.Continues() {

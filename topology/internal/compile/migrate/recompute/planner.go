@@ -26,6 +26,9 @@ import (
 // reconcileTables makes the state of each reader agree with its tables. If a backfill cannot
 // compute a new or changed reader, its tables start empty with it. reconcileTables returns the
 // readers that could not be computed, each with the reason.
+//
+// keepTablesWhole runs after the backfill is planned. It gives up each table or reader that would
+// still lack rows, and spares only the readers that the backfill computes.
 func reconcileTables(before, now *blueprint.Blueprint, list decision.List) Obstacles {
 	// The checkpoint may be from the middle of an earlier backfill; see unfinished.go.
 	if resumeBackfill(before, now, list) {
@@ -49,6 +52,7 @@ func reconcileTables(before, now *blueprint.Blueprint, list decision.List) Obsta
 	if further != nil {
 		spreadEmptiness(diff.NamesOf(before, now), list, now.Operators)
 		// No operator is computed any more, so this plans only the sinks of the remaining tables.
+		// refresh is false, because it would make operators computed again.
 		rest, further = planBackfill(before, now, list, false, nil)
 	}
 	if further == nil {
@@ -207,7 +211,7 @@ func (p *planner) continues(o *dag.OperatorNode) bool {
 
 // outdated reports whether p.refresh applies to o, which could keep its state. It does if the
 // inputs and the results of o are all tables (TableMaker), and o now computes other results, as
-// when a join selects another column.
+// when a join selects another column. Call it only if o continues, so that it has a stored step.
 func (p *planner) outdated(o *dag.OperatorNode) bool {
 	was := p.before.Operator(p.list.To(o.Name).From)
 	return p.refresh && p.kindOf(p.now, o.Name) == action.TableMaker &&

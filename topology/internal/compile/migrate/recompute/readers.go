@@ -130,7 +130,7 @@ func (p *planner) computeTable(o *dag.OperatorNode, reason string) error {
 func (p *planner) replaceResults(o *dag.OperatorNode) {
 	store := p.computeStore(o)
 	rows := p.list.To(store.Name + stepname.Rows)
-	rows.Empty = false
+	rows.Empty = false // computeTable has set it, but the restore must read the rows to get their keys
 	rows.Do(action.MarkRows{Marking: stage.MarkKeys}, action.Regroup{Tables: store.Rows.State.Tables()})
 	rows.Changes[0].Reason = "its rows are replaced, and passed on once they are complete"
 	p.tables[rows.To] = recomputedTable
@@ -145,8 +145,10 @@ func (p *planner) computeLookup(o *dag.OperatorNode, reason string) error {
 	wasLookup := p.kindOf(p.before, t.From) == action.Lookup
 	for i := range blueprint.GraphOf(p.now).Sources {
 		// A lookup reads the source of its table to the end before it takes records of its stream
-		// (Awaited). If the old job was still loading that source, and o did not look it up before,
-		// the remaining rows would overtake the changes read so far.
+		// (Awaited). It can also make the source preload, so that its initial rows are due before
+		// all other records. Suppose that the old job has read only some of those rows, and o did
+		// not look the source up before. The remaining rows would then overtake the ones that were
+		// read earlier and still wait at their event times.
 		s := &blueprint.GraphOf(p.now).Sources[i]
 		if s.Awaited && blueprint.Loading(p.before, s.Name) && looksUp(p.now, is, s.Name) &&
 			(!wasLookup || !looksUp(p.before, was, s.Name)) {
@@ -157,7 +159,7 @@ func (p *planner) computeLookup(o *dag.OperatorNode, reason string) error {
 	// can follow a change in the number of key groups.
 	regroup := action.Regroup{Tables: o.Tables}
 	switch {
-	// The lookup is new, so no record waits in it.
+	// The lookup is new, so no record waits in it. The report below replaces its earlier ones.
 	case was == nil || !was.HasState():
 		t.Changes = nil
 	// Only the table has changed, so the records stay in the queue. That is not possible if their
@@ -170,7 +172,8 @@ func (p *planner) computeLookup(o *dag.OperatorNode, reason string) error {
 	// The records are valid, but their keys may differ, as after an edit of ON; see lookups.go.
 	case wasLookup && (t.History.ApartFromPairs != nil || p.sameStreamSide(was, is)):
 		t.Replace(regroup, action.DropEntries(), p.reenterStream(o, t))
-	// The records would not fit, so the restore checks that there are none.
+	// The records would not fit, but a broadcast lookup seldom holds any (losesOnlyHeld). So the edit
+	// is accepted, and Obstacle makes the restore fail with that reason if it finds one.
 	case wasLookup && p.losesOnlyHeld(t):
 		t.Replace(regroup, action.DropEntries(), &action.Reenter{Obstacle: action.Misread})
 	// The records are lost. A step that does not continue has reported its loss already.

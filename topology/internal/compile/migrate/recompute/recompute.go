@@ -21,7 +21,9 @@ import (
 // or another step. It adds the transitions of removed steps and of sorted copies. The result has
 // the readers that no backfill can compute.
 func Plan(c *decision.Comparison) Obstacles {
-	// The backfill needs all stored tables, and replaces the actions of the steps that it computes.
+	// reconcileTables plans the backfill. It must see the tables that addOmittedTables adds. It also
+	// replaces the actions of each step that it computes, so it withdraws what noteStoredSources has
+	// noted for a step that does not continue after all.
 	addOmittedTables(c)
 	noteStoredSources(c.Before, c.Now, c.List)
 	blocked := reconcileTables(c.Before, c.Now, c.List)
@@ -42,9 +44,10 @@ func Plan(c *decision.Comparison) Obstacles {
 //
 // A step with a TTL, or one that compares times, uses Kafka timestamps if its source has no event
 // time. An edit can therefore switch its clock. If its source gains event time, the clock continues
-// from the Kafka timestamp that it had reached, provided that inspect.ContinuesFromKafkaTime allows
-// it. If its source loses event time, the stored watermark is dropped (ResetClocks), unless that
-// event time was the Kafka timestamp itself.
+// from the Kafka timestamp that it had reached. Records with earlier event times are then behind the
+// clock, so this is done only if none can be late (inspect.ContinuesFromKafkaTime). If its source
+// loses event time, the stored watermark is dropped (ResetClocks), unless that event time was the
+// Kafka timestamp itself.
 func noteStoredSources(before, now *blueprint.Blueprint, list decision.List) {
 	for _, t := range list.Continuing() {
 		clocks := action.ResumeClocks{Sources: inspect.SourcesOf(before, t.From)}

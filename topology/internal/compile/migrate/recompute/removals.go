@@ -31,7 +31,9 @@ func addRemovals(c *decision.Comparison) {
 	// replaced operator to the stored name of its replacement: "b" to "a" above.
 	taken, replaced := map[string]bool{}, map[string]string{}
 	for _, p := range c.Pairs {
-		if other := c.Before.Operator(p.Is.Name); other != nil && other != p.Was { // another operator had the name
+		// Another stored operator had the name of this step. p.Was is not nil then: a step without a
+		// former name in the stored plan would have been paired with that operator.
+		if other := c.Before.Operator(p.Is.Name); other != nil && other != p.Was {
 			taken[other.Name] = taken[other.Name] || !other.HasState()
 			replaced[other.Name] = p.Was.Name
 		}

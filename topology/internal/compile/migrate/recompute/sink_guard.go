@@ -61,9 +61,10 @@ func (p *planner) mayChangeNotation(in sinkInput) bool {
 			if unfinished := p.before.Backfill.Sink(k.Name, stream); unfinished != nil && unfinished.Guard.On {
 				return true
 			}
-			// The stored sink has computed its own keys (TableKey), and the scan inherits them in
-			// the form that they have in the topic. So that key expression is compared, and not the
-			// key of the stored table.
+			// With in.inherits, the former keys of the topic are added to the scan of the new table,
+			// so that they can get tombstones (sink_keys.go). If the stored sink has computed its own
+			// keys (TableKey), they are added in the form that they have in the topic. So that key
+			// expression is compared, and not the key of the stored table.
 			if k.TableKey != "" && in.inherits {
 				return !sinkkeys.SameTypedColumns(k.TableKey, p.now.Operator(in.table).Key)
 			}

@@ -36,16 +36,20 @@ type sinkInput struct {
 	*blueprint.SinkBlueprint
 	// stream is the input of the sink, and table is the stage that stores its rows.
 	stream, table string
-	// replaces is true if the topic has rows of the same table, and shared if it has another input.
+	// replaces is true if the topic has outdated rows of the same table, so that each scanned key
+	// without a result needs a tombstone. shared is true if the topic has another input, whose rows
+	// such a tombstone could delete.
 	replaces, shared bool
 	// delivered is true if a service receives the topic.
 	delivered bool
 	// served is true if the topic is declared as a view for HTTP reads, which is wrong without all
 	// its rows.
 	served bool
-	// inherits is true if the scan of the table also has the former keys of the topic.
+	// inherits is true if the scan of the table also has the former keys of the topic. Those
+	// without a row get a tombstone.
 	inherits bool
 	// refills is true if the stored pipeline has written the same rows, and the topic has lost them.
+	// The scan then writes the rows, and no tombstones.
 	refills bool
 }
 

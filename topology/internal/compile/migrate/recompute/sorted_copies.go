@@ -84,6 +84,7 @@ func ofSortedCopy(t *decision.Transition, names *scriptnames.Names) decision.Tra
 		c.From += stepname.Sorted
 	}
 	c.Report(t.Changes[0].Fate, "it is the sorted copy of %s", names.Step(t.To))
+	// Collateral says that the step loses its state only because of another operator.
 	c.Changes[0].Collateral = t.Changes[0].Collateral
 	return c
 }

@@ -155,6 +155,7 @@ func sameStar(stored *star.Layout, now *blueprint.Blueprint, list decision.List)
 }
 
 // continueStars notes the stored stars that go on, and tells the user of those that are unfolded.
+// A step with KeepStar keeps its entries as they are. The restore unfolds those of a step without it.
 func continueStars(before, now *blueprint.Blueprint, list decision.List) {
 	for _, was := range before.Operators {
 		if was.Star == nil {
@@ -166,6 +167,7 @@ func continueStars(before, now *blueprint.Blueprint, list decision.List) {
 			switch t := &list[i]; {
 			case was.Star.Index(t.From) < 0:
 			// The shortcut belongs to the last join, so only that step asks the plan to take it.
+			// A step can keep several shortcuts, and Do would replace an earlier one.
 			case offered != nil && t.To == offered.Operator:
 				t.Do(action.KeepStar{})
 				t.DoAlso(action.KeepShortcut{ID: offered.ID()})

@@ -36,9 +36,11 @@ func keepTablesWhole(before, now *blueprint.Blueprint, list decision.List) {
 //
 // A reader that starts empty would take back rows that it never had, and one that continues while the
 // table starts empty would keep rows that nobody takes back. Each loss can cause further ones, so
-// the function repeats until nothing changes. It exempts a reader that a backfill computes, whose
-// ComputedAs is then not NotRecomputable. It also exempts the table of a top-1 (OutliveTop), in which
-// the next record of a key replaces the row.
+// the function repeats until nothing changes. That ends, because a step that was given up no longer
+// continues.
+//
+// It exempts a reader that a backfill computes. ComputedAs is NotRecomputable for all others. It also
+// exempts the table of a top-1 (OutliveTop), in which the next record of a key replaces the row.
 func spreadEmptiness(names *scriptnames.Names, list decision.List, readers []blueprint.OperatorBlueprint) {
 	for changed := true; changed; {
 		changed = false
@@ -90,7 +92,7 @@ func refuseIncompleteTables(before, now *blueprint.Blueprint, list decision.List
 func explainMissingRows(before, now *blueprint.Blueprint, list decision.List) {
 	for i := range list {
 		t := &list[i]
-		table := now.Operator(t.To)
+		table := now.Operator(t.To) // never nil: Plan adds the transitions of removed steps later
 		if !t.Empty || table.StateKind != stage.Rows {
 			continue
 		}

@@ -85,8 +85,9 @@ func (p *planner) refillWindows(o *dag.OperatorNode) {
 	t.Report(decision.Computed, "%s, for the open windows", p.scanAll(o.From))
 	if lack == "" {
 		// A backfill normally drops the in-flight changes of a reader, because the scanned rows
-		// include them. Here the scan may lack some, so RefuseInFlight forbids dropping them.
-		// CheckValues announces that the migration can fail.
+		// include them. But a window emits its rows as they were when it closed, and the scan has
+		// only their latest versions. So RefuseInFlight forbids dropping those changes. CheckValues
+		// announces that the migration can fail.
 		t.Do(action.RefuseInFlight{}, action.CheckValues{})
 		t.Note(decision.NeedsStop)
 	} else {

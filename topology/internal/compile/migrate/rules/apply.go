@@ -23,8 +23,10 @@ type OnStep struct{}
 // OnInputs has the rules that concern the input of a step, and may need the verdicts on other
 // steps. Each exported method is a rule. They run after the rules of OnStep have judged all steps.
 type OnInputs struct {
-	// list has the verdicts so far, and initial those before the first of these rules.
+	// list has the verdicts so far, and initial those before the first of these rules. A rule that
+	// reads initial does not depend on which steps this round has already given up.
 	// respelledKeys is true if the edit writes some key in another way, as value.shop for shop.
+	// SharedKeysHaveOneForm applies only then.
 	// paths is the cache of StoredRecordsKeepTheirMeaning.
 	list, initial decision.List
 	respelledKeys bool

@@ -55,8 +55,9 @@ func joinToRevise(p diff.Pair, lacksPairs bool) action.Reviser {
 	_, could := reviserOf(p, p.Before, p.Was)
 	switch join, can := reviserOf(p, p.Now, p.Is); {
 	// There is no revision in three cases. The stored join does not allow one (!could). Or pairs
-	// are missing, but the new join has a sorted copy. Or no pair is missing now, and a later edit
-	// could still revise the new join (can).
+	// are missing, but the new join has a sorted copy, whose earlier results may wait downstream as
+	// those of any join that sorts. Or no pair is missing now, and a later edit could still revise
+	// the new join (can).
 	case !could, p.Is.Copied && lacksPairs, can && !lacksPairs:
 		return nil
 	// The new join sorts by time, as it does for a window downstream. Such a window takes the added
@@ -72,7 +73,8 @@ func joinToRevise(p diff.Pair, lacksPairs bool) action.Reviser {
 
 // reviserOf returns the state of the join o, which is a step of the plan b. It reports whether the
 // pairs that o stores could be revised after an edit. They cannot if o sorts by time, because older
-// results may then wait downstream of it.
+// results may then wait downstream of it. The state is returned even then, and is nil only if o is
+// no join.
 func reviserOf(p diff.Pair, b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) (action.Reviser, bool) {
 	state, _ := blueprint.StateOf(blueprint.VerbsOf(p.Now), o) // it continues, so it is valid
 	join, ok := state.(action.Reviser)

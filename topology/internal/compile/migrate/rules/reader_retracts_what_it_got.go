@@ -40,8 +40,9 @@ func (r OnInputs) ReaderRetractsWhatItGot(p diff.Pair, t *decision.Transition) s
 		retyped := side < len(t.Inputs()) && seesNewTypes(p, side, t.Inputs()[side])
 		table := r.list.To(name)
 		// The reader's own rows get a new type that it sees, or the table's rows change in a way
-		// that it may see. A renamed column always counts. A table has one input, whose conversion
-		// is Inputs()[0].
+		// that it may see. A renamed column, which gets the stored values of another one, counts
+		// even if the reader does not read it, because seesReshaping does not follow renames. A table
+		// has one input, whose conversion is Inputs()[0].
 		if retyped || table.RenamesColumns() || table.Inputs() != nil && seesReshaping(g, t.To, side, table.Inputs()[0]) {
 			return fmt.Sprintf("its state is computed from fields of %s that have changed", p.Name(name))
 		}

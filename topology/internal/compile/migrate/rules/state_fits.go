@@ -20,6 +20,11 @@ import (
 //	a sum is added        migrated
 //	the key becomes city  incompatible
 //	it becomes a filter   dropped
+//
+// Transition.Report records a change that loses nothing. Lose records a loss of state, for which the
+// edit is refused unless the user gives --drop-state. Break only notes the name of a broken rule.
+// Empty makes the restore discard the stored entries of the step, and KeyChanged tells the code that
+// explains the loss that the key is its cause.
 
 // The rules of the first verdict on a step.
 const (

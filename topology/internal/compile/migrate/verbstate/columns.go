@@ -25,8 +25,9 @@ import (
 // cannot be converted, or if the number of stored inputs changes. renamed has the stored names of
 // columns, by their new names.
 //
-// The old job may have stored null for a timestamp column that nothing reads. After a change of its
-// precision, the column would seem to have its values; see PrunedTimes. It is therefore listed as
+// To save space, a step may store null for a TIMESTAMP(6) column that nothing reads, but it always
+// stores a TIMESTAMP(3). After an edit from 6 to 3, the new blueprint would claim that the rows have
+// the values, although the old rows have null. Such a column (PrunedTimes) is therefore listed as
 // added, so that a later edit which reads it learns of the nulls.
 func (s *Result) reshapings(renamed map[string]string) (inputs []*keyed.Reshaping) {
 	before, now := inspect.StoredInputs(s.Was, s.stored), inspect.StoredInputs(s.Is, s.state)
@@ -81,8 +82,9 @@ func (s *Result) matchColumns(renamed map[string]string) {
 	st, isStage := s.state.(*stage.State)
 	// A stage whose rows are derived from the tables of other operators (listed in Mirrors) is not
 	// converted, because its rows must be computed again. Two kinds are converted all the same: the
-	// stage with the results of a regular join (Pairs), and a stage whose rows are stored by the
-	// operator before it (Borrowed).
+	// stage with the results of a regular join (Pairs), because that join can keep its results when
+	// the columns of join.select change, and a stage whose rows are stored by the operator before it
+	// (Borrowed), because its columns must follow the conversion of that operator's rows.
 	if isStage && !st.Pairs && !st.Borrowed && len(s.Is.Mirrors) > 0 {
 		return
 	}

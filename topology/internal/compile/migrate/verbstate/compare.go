@@ -63,8 +63,10 @@ func Compare(p diff.Pair) *Result {
 	case was.StateVerb() != is.StateVerb():
 		s.Refusal = fmt.Sprintf("its state belongs to %s, and it is now %s", operationOf(was), operationOf(is))
 	default:
-		// Each call removes one kind of difference. EntriesOf upgrades the layout of an earlier
-		// release. ttl.go, event_time.go and columns.go have examples.
+		// Each call removes one kind of difference; see ttl.go, event_time.go and columns.go. The
+		// migrations run in the order of the calls. EntriesOf must come first, because it upgrades
+		// the layout of an earlier release, and the other migrations read the current layout.
+		// compareRest must come last, because it may refuse any difference that is left.
 		s.include(released.EntriesOf(was))
 		s.endFinalRows()
 		s.matchEventTime(p.Before, p.Now)
@@ -98,8 +100,9 @@ func operationOf(o *blueprint.OperatorBlueprint) string {
 }
 
 // Actions returns what the restore does for a step whose comparison has no refusal. Each such step
-// takes over its state (Continue), and can move it between key groups (Regroup). CheckValues and
-// TryFirst announce that the migration may fail on an entry.
+// takes over its state (Continue), and can move it between key groups (Regroup). Two actions are for
+// a migration that may fail on an entry. CheckValues refuses the edit if a stored value does not fit
+// its new type. TryFirst asks for a trial conversion, because the verb itself may refuse an entry.
 func (s *Result) Actions() action.List {
 	actions := action.List{action.Continue{KeyForm: s.Was.KeyForm}, action.Regroup{Tables: s.state.Tables()}}
 	if s.Migrate != nil {
@@ -131,7 +134,8 @@ func (s *Result) AggregateMigration() func() *aggregate.Migration {
 }
 
 // onlyFormDiffers reports whether an aggregate is unchanged, but has the storage version of an
-// earlier release.
+// earlier release. Operators that share their entries may go on sharing them after such a
+// migration, because it is the same for all of them.
 func (s *Result) onlyFormDiffers() bool {
 	from, to, ok := s.layouts()
 	return ok && from.Form != to.Form && reflect.DeepEqual(inspect.WithoutForm(s.Was.State), inspect.WithoutForm(to))

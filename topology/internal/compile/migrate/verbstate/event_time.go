@@ -31,7 +31,9 @@ import (
 // (compare.go) then accepts or refuses it. Only a state that implements dag.TimeNeutral can make
 // the switch.
 func (s *Result) matchEventTime(before, now *blueprint.Blueprint) {
-	// These two adapt a TTL to a clock that jumps back or ahead; see ttl.go.
+	// These two adapt a TTL to a clock that jumps back or ahead; see ttl.go. They precede the early
+	// return, because a source can change its clock although this step neither gains nor loses event
+	// time. restarted is true if the TTL starts again, and no waiting record brings an old time to it.
 	s.markFormerClock()
 	restarted := s.restartTTL()
 	stored, wasNeutral := s.stored.(dag.TimeNeutral)
@@ -41,7 +43,9 @@ func (s *Result) matchEventTime(before, now *blueprint.Blueprint) {
 	}
 
 	// expires is true if the step has a TTL before and after the edit. sameClock is true if its stored
-	// times stay comparable with new ones, although its input loses its event times.
+	// times stay comparable with new ones, although its input loses its event times. They do if the
+	// TTL has restarted, if all sources had Kafka timestamps anyway (StaysOnKafkaTime), or if each
+	// source takes its times from a field in both pipelines or from Kafka in both (keepsClocks).
 	expires := inspect.HasTTL(now, s.Was) && !s.EndsTTL() && !s.endsJoinTTL()
 	losesTimes := stored.HasEventTime() && !inspect.CarriesEventTimes(now, s.Is.From)
 	sameClock := losesTimes && (restarted || s.StaysOnKafkaTime() || keepsClocks(s.Pair))

@@ -83,7 +83,8 @@ func (r *planner) matchFields(w *action.WaitingRecords, to *decision.Transition,
 // allowsSkipping reports whether each accumulator that continues reads a stored record as it did
 // before, and no expression can fail while a new one is empty. sources is as in matchFields.
 func (r *planner) allowsSkipping(was, is *blueprint.OperatorBlueprint, sources []int) bool {
-	// r.stored has the calls as they were written, which name the columns that the records have.
+	// If the edit renames the column p to price, was has sum(price) already. r.stored still has sum(p),
+	// which names the column that the waiting records have.
 	were := blueprint.Accumulators(r.stored.Operator(was.Name))
 	for i, field := range blueprint.Accumulators(is) {
 		if sources[i] < 0 && r.mayFailIfEmpty(is.Name, field) {
@@ -139,6 +140,7 @@ func (r *planner) mayFailIfEmpty(aggregate string, field accumulate.Field) bool 
 // a new queue.
 func (r *planner) refillStage(t *decision.Transition) bool {
 	stored, isBacklog := backlogOf(r.before, t.From)
+	// The records stay in their step, so t is both the step that has them and the one that gets them.
 	w := cmp.Or(r.planRecords(t, t), &action.WaitingRecords{Step: t.Source()})
 	if w.Obstacle != "" || !isBacklog {
 		return false
@@ -146,7 +148,7 @@ func (r *planner) refillStage(t *decision.Transition) bool {
 
 	owners := r.pairOf(t).Owners()
 	input := blueprint.DescribeInput(r.now, r.graph.Operator(owners.Is.Name))
-	w.Moves = true
+	w.Moves = true // asks the restore for a new queue, because keepOnlyRecords drops the stored one
 	w.Columns, w.Obstacle = r.conversionOf(owners.Was, owners.Is, stored, input)
 	r.matchFields(w, t, stored, input)
 	if w.Obstacle != "" {

@@ -39,9 +39,11 @@ func (r *planner) getsOtherClock(
 }
 
 // canCarry reports whether the waiting records of a stored step (was) can be carried into the
-// operator o; see keyed.Carrier. No operator downstream may need their event times. Nor may earlier
-// results of the stored step still be on their way to an operator downstream, or be sorted there. If
-// the checkpoint has in-flight records, that is assumed for each operator downstream that has state.
+// operator o; see runtime/keyed/carried.go. No operator downstream may need their event times.
+//
+// Nor may earlier results of the stored step still be in flight or wait in a queue downstream. The
+// results of carried records go to the front of each queue, and would overtake them. If the
+// checkpoint has in-flight records, each operator downstream that has state is assumed to await some.
 func (r *planner) canCarry(was *blueprint.OperatorBlueprint, o *dag.OperatorNode) bool {
 	owner := stepname.Owner(was.Name)
 	// Two cases rule carrying out at once. Behind a join that does not sort, the clock of a record
@@ -86,8 +88,10 @@ func (r *planner) guardNewReaders() {
 }
 
 // mayHaveCarried reports whether a stored step may hold records that an earlier edit has carried.
-// That requires a TTL that can restart, in the step's operator or upstream or downstream of it. A
-// step whose description is marked Partial comes from an old release, which never carried records.
+// That requires a TTL that an edit can start again for the stored keys (inspect.CanRestartTTL). The
+// TTL may be that of the step's operator. It may be downstream, since a step also queues a backlog
+// for a later TTL, or upstream, since the results of carried records are carried too. A step whose
+// description is marked Partial comes from an old release, which never carried records.
 func (r *planner) mayHaveCarried(step string) bool {
 	owner := stepname.Owner(step)
 	return slices.ContainsFunc(r.before.Operators, func(o blueprint.OperatorBlueprint) bool {

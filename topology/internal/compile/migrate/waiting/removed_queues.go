@@ -126,6 +126,8 @@ func (r *planner) sortedRecords(
 		stored.Values, stored.Changes = s.Values, s.Changes
 	}
 
+	// Unread lists the columns that may be null in these records, because an earlier edit added them
+	// and nothing has read them since.
 	stored.Unread = blueprint.LackingOf(r.before)[order.Name]
 	// Dated lists the sources whose times come from a field, which at first is assumed for all
 	// sources of a sorting stage. If the receiver still gets event times, or gets Kafka timestamps

@@ -34,7 +34,7 @@ import (
 
 // dropResultTables tries dropResultTable for each removed stage Rows that is still reported as a
 // loss, if its owner continues and has keys that expire. It tries none if the checkpoint was taken
-// during a backfill.
+// during a backfill, when even unchanged readers may lack rows that the scan has yet to send.
 func (r *planner) dropResultTables() {
 	for i := range r.list {
 		t := &r.list[i]
@@ -65,7 +65,8 @@ func (r *planner) dropResultTable(t, owner *decision.Transition) {
 	t.Changes = nil
 	t.Report(verb.Dropped, "it was removed from the pipeline, and its state can be computed from the state that remains")
 	// Results reach the stage in order and seldom wait there, so a check at the restore is enough.
-	// An Obstacle makes the restore fail only if it finds a record.
+	// An Obstacle makes the restore fail only if it finds a record. If the stage has shared the state
+	// of an equal step (SameAs), that step has the records.
 	if mayWait {
 		check := &action.WaitingRecords{Step: cmp.Or(was.SameAs, was.Name), Obstacle: "the new pipeline lacks that step"}
 		owner.DoAlso(action.InheritWaiting{Records: check})
@@ -96,8 +97,9 @@ func (r *planner) resendRows(owner *decision.Transition) bool {
 	}
 
 	for _, k := range sinks {
-		// Deliver is set if the records of the topic are posted to a service. The other two tests
-		// find a topic that several streams write.
+		// Deliver is set if the records of the topic are posted to a service, which would get rows a
+		// second time. The other two tests find a topic that several streams write, in which a resent
+		// row could overwrite a newer one of another stream.
 		if k.Deliver != nil || len(k.From) > 1 || len(inspect.SinksOfSameTopic(r.now, k.Name)) > 1 {
 			warnOfUnsentRows(owner, sinks, k.Topic)
 			return true

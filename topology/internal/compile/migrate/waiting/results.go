@@ -47,7 +47,8 @@ func (r *planner) forwardResultsOf(t *decision.Transition) {
 	// Some sink still writes the old topic, as after the removal of ORDER BY.
 	case inspect.WrittenTo(r.now, topic) != nil:
 		r.forwardTo(t, topic)
-	// Only the topic changes, and not the encoding, so the results stay in the stage.
+	// The topic changes. RedirectsResults is true if the encoding changes too. If it does not, the
+	// results fit the new topic, and stay in the stage.
 	case t.Continues() && !p.RedirectsResults():
 		t.Note("any records that wait for the topic " + topic + " go to the new topic")
 	case dropped:

@@ -123,6 +123,7 @@ func columnsOf(o *blueprint.OperatorBlueprint) keyed.Values {
 // top-1 would have stored. It registers ranking.lastRows to convert the entries during the restore.
 func (c *Conversion) convertLastRow(r *ranking) {
 	order, layout := r.name+stepname.Order, r.last.layout
+	// Form is the version of the bytes that the top stores, which the converted entries have.
 	r.state = top.State{Form: 1, Input: r.results.To, Latest: r.results.Form == packed.InArrays}
 	// The top keeps the TTL (Life) of the aggregate, and its option final_at (DeadlineState), the
 	// time at which a key leaves the state. It emits one row for each key, without ties or a column

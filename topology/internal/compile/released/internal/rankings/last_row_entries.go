@@ -59,6 +59,8 @@ type lastRowWriter struct {
 	packer *top.Packer
 }
 
+// newLastRowWriter returns the writer for the aggregate of r. NewPacker(false) stores each row as it
+// is, without sorting the members of nested objects.
 func newLastRowWriter(r *ranking, out keyed.TimerWriter) *lastRowWriter {
 	w := &lastRowWriter{
 		ranking: r, out: out, current: *r.last.layout, unwrap: r.results.Converter(), packer: r.state.NewPacker(false),

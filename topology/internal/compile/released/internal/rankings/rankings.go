@@ -102,6 +102,8 @@ func Convert(stored, now *blueprint.Blueprint) (*blueprint.Blueprint, *Conversio
 		c.convertUnnest(c.plan.Operator(name))
 	}
 	c.unpackKeptTables()
+	// adoptKeys compares the converted steps with the new pipeline by their names and results. So it
+	// must run last, after renameLastRows has given the rankings today's names.
 	c.adoptKeys(append(c.renameLastRows(found), unnests...))
 	return c.plan, c
 }

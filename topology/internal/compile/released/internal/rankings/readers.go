@@ -129,7 +129,8 @@ func (c *Conversion) replaceBehind(operator string, pairs ...string) {
 // renameCall gives the result field of a stored call the name that it has in the new plan, if
 // nothing else differs. The two names differ because they end in a hash of the call's arguments, and
 // those no longer take the first item of an array; see unwrapColumns. The rename is also noted in
-// c.calls for each step downstream of the ranking.
+// c.calls for each step downstream of the ranking. Conversion.Destination needs that for in-flight
+// records, because the name of their destination lists their columns.
 func (c *Conversion) renameCall(ranking string, was *blueprint.OperatorBlueprint) {
 	is := c.now.Operator(was.Name)
 	if is == nil {

@@ -30,6 +30,9 @@ import (
 
 // convert replaces the steps of r by one top with the name r.name. It converts the operator,
 // removes what has unwrapped its rows, and then converts its stages and its readers.
+//
+// r.several is true for any top that can keep several rows for a key. r.state.Several is true only
+// if such a top also has no window.
 func (c *Conversion) convert(r *ranking) {
 	if r.last == nil {
 		c.convertTop(r)

@@ -42,7 +42,8 @@ type SameSteps = func(before, now *blueprint.Blueprint, was, is *blueprint.Opera
 // of them. It adds them only if the operators that now read a repeat's result read that of the
 // first call in the stored plan, and are otherwise unchanged. Otherwise it returns the plan
 // unchanged, and the repeats count as an edit. It also adds none if a Go program has rewired the
-// graph, or if the checkpoint was taken during a backfill.
+// graph, or if the checkpoint was taken during a backfill. Adding none is safe, because the restore
+// then judges the repeats like any other new operators.
 func Add(stored, now *blueprint.Blueprint, sameSteps SameSteps) (*blueprint.Blueprint, *Added) {
 	g := blueprint.GraphOf(now)
 	if g == nil || g.Edited || stored.Backfill != nil {
@@ -161,6 +162,8 @@ func (r *Added) formerInputs(o *blueprint.OperatorBlueprint) (streams []string) 
 // of those still shows.
 func (r *Added) insert(stored, now *blueprint.Blueprint, affected []string) *blueprint.Blueprint {
 	rebased := blueprint.Clone(stored)
+	// A repeat is inserted before its first reader, so that reader must already have its new inputs.
+	// The loop therefore goes from the last step to the first.
 	for _, is := range slices.Backward(now.Operators) {
 		owner := stepname.Owner(is.Name)
 		behind := func(repeat string) bool { return blueprint.Reaches(now, repeat, []string{owner}) }
@@ -191,6 +194,8 @@ func (r *Added) addColumns(was, is *blueprint.OperatorBlueprint) {
 		was.StateArgs = maps.Clone(was.StateArgs)
 		was.StateArgs[dag.InputArg] = current.String()
 	}
+	// StateSpec is JSON whose structure only its verb or stage knows. So replace the text of the
+	// former list of columns wherever it occurs.
 	had, _ := json.Marshal(former) // these types always marshal
 	has, _ := json.Marshal(current)
 	was.StateSpec = bytes.ReplaceAll(was.StateSpec, had, has)
