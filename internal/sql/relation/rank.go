@@ -17,7 +17,7 @@ const (
 	// Top keeps the best rows by Rank.By, or with Rank.OnArrival the last one.
 	Top RankKind = iota
 	// First passes the first row of each partition of a stream. That row never changes, so the result
-	// is a stream, whereas the other kinds give a table.
+	// is a stream.
 	First
 	// Regroup gives the rows of a top-N another key. It runs as an aggregate, Rank.Aggregates,
 	// whose result is one whole row packed into a string; see Rank.Unpacked. Release 0.3.0 planned

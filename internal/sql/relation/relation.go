@@ -100,8 +100,8 @@ type Facts struct {
 	// Timed is true if the tables upstream of the relation have a WATERMARK.
 	Timed bool
 	// Grows is true downstream of a regular join or a set operation whose result can get a further
-	// row for each record of a stream. A join treats such a table like a stream: it is a regular
-	// join, does not broadcast that table, and applies the session's TTL to its rows.
+	// row for each record of a stream. A join with such a table is a regular one, unless it has FOR
+	// SYSTEM_TIME. That regular join does not broadcast the table, and gives its rows the session's TTL.
 	Grows bool
 
 	// Branches counts the inputs of the unions and joins upstream of the relation. A view counts

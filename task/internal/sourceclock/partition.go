@@ -36,8 +36,8 @@ type partition struct {
 	// The consumer reports for how long it has had the partition in sight. counted is the part of
 	// that time which quiet already includes, so that it is not added twice.
 	counted time.Duration
-	// first is the first event time in the last batch, or record.NoTime. Only a batch that has such
-	// a time ends a quiet period.
+	// first is the first event time in the last batch, or record.NoTime. In a source with event
+	// time, only a batch that has such a time ends a quiet period.
 	first int64
 	// unsorted describes the records since the last checkpoint that were far behind the greatest
 	// event time. A later rebuild needs that to estimate the times of deleted records; see unsorted.go.

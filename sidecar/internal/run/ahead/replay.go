@@ -105,7 +105,7 @@ func (r *Replay) open(ctx context.Context, last *checkpoint.Manifest) (err error
 }
 
 // fewSubtasks is the number of subtasks that a replay may always run, even if the settings give one
-// instance fewer. Any small number would do: it only has to be few enough for one process.
+// instance fewer.
 const fewSubtasks = 6
 
 // localSettings turns the job's settings into those of a single instance that works in scratch. It

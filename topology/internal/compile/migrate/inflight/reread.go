@@ -203,8 +203,8 @@ func (r *Rereading) addressBranch(was, is flow, n dag.Owner) (addresses []string
 	// been refused by the old filter of one branch, and would be refused by the new filter of the
 	// other.
 	//
-	// An operator that a shortcut has merged with an equal one (sharesState) is refused too. It has
-	// no state of its own, so the stored paths do not show which state the record has reached.
+	// The record is also refused if a stored operator beside the cut has no state of its own,
+	// because a shortcut has merged it with an equal one (sharesState).
 	wasToward, wasBeside := was.sides(stored)
 	toward, beside := is.sides(cut)
 	if slices.ContainsFunc(toward, is.stores) || slices.ContainsFunc(wasBeside, was.sharesState) {
