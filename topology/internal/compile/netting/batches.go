@@ -19,9 +19,6 @@ import (
 // A source qualifies only if it stores a table (Rows), and an operator only if its results are a
 // table whose state does not expire. Neither may sort by time. The aggregates that Batched has
 // chosen always qualify.
-//
-// Expiry rules merging out because the moment at which a key expires depends on the times of its
-// changes. Sorting does because a change that waits for the barrier falls out of the order of time.
 func (s Sinks) Mergeable(g *dag.Graph, taken dag.Shortcuts) map[string]bool {
 	if g.Explanation.RulesOff {
 		return nil

@@ -167,7 +167,7 @@ func (l *Lineage) scopeOf(o *blueprint.OperatorBlueprint) scope {
 			return l.read(o.From, p)
 		case field == "" && p.below == nil:
 			return derived(p.name, l.read(inputs[side], wholeValue))
-			// An attribute such as left.key, or a member that is read from left alone, cannot be traced to
+		// An attribute such as left.key, or a member that is read from left alone, cannot be traced to
 		// one field. It counts as depending on both the value and the key of that side.
 		case field == "" || expression.Attribute(field):
 			return derived(p.name, l.read(inputs[side], wholeValue), l.formerKey(inputs[side]))

@@ -107,8 +107,8 @@ func indexJoins(g *graph) {
 }
 
 // offering returns the offer to run j with a plan. lacks tells checkpoints which rows or pairs the
-// state then omits. Its side is always the right one, which is the table for both callers. The last
-// argument sets Shortcut.Off, with which only a join that has the shortcut already may take it.
+// state then omits. Its side is always set to the right one. The last argument sets Shortcut.Off,
+// with which only a join that has the shortcut already may take it.
 func (j *scanningJoin) offering(plan *pairing.Plan, lacks skip.Rows, off bool) offer {
 	lacks.Version, lacks.Side = skip.Version, dag.SideNames[verb.Right]
 	return offer{Shortcut: dag.Shortcut{Operator: j.Name, Skips: &lacks, Pairing: plan, Off: off}}

@@ -32,7 +32,7 @@ func (o *Operator) Advance(w record.Watermark, b *record.Batch) (p verb.Progress
 	}
 	// If Kafka timestamps count for the TTL too, a key may be removed only once the front tells
 	// which timestamp the input has reached. After a restore only the watermark is known at first,
-	// so hold it back until then, at a time that passes only the initial rows of tables.
+	// so hold it back until then, at a time that just passes the initial rows of tables.
 	if o.bothTimes && w.Front.Written == record.NoTime {
 		w = w.HeldAt(record.Initial + 1)
 	}

@@ -162,7 +162,7 @@ func (b *backlog) admitByTime(c *Call, r *record.Record) (now bool, err error) {
 // has fired all timers. It counts no earlier than the wall clock, so that its final change follows
 // the backlog of the other inputs.
 func (b *backlog) inPresent(r *record.Record, around int64) int64 {
-	// A negative Source marks the result of a timer. horizon is the last time that is not in the future.
+	// The result of a timer has a negative Source. horizon is the last time that is not in the future.
 	if r.Source < 0 && r.Due() > b.live.horizon() {
 		return max(around, b.live.horizon())
 	}
@@ -217,7 +217,7 @@ func (b *backlog) push(r *record.Record, place int64) error {
 		b.op.call.NoteRenewed(behind)
 	}
 
-	// The time record.Beginning is reserved for held records, which b.waiting does not count.
+	// The time record.Beginning is reserved for the records that b.waiting does not count; see leave.
 	place = max(place, behind, record.Beginning+1)
 	b.add(r, place)
 	return b.op.buffer(r, place, b.op.arrivalOrder(r))

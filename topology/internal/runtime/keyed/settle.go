@@ -120,9 +120,9 @@ func (o *Operator) floor(r *record.Record) {
 // it does not pass the results that the items in the queue may still have. more is true if due
 // items remain for the next part.
 //
-// Watermark.HeldAt lowers the watermark and the whole front. Front.Pending lowers only Read and
-// Settled, so that later steps expect a result for that time. backlog.holdBack finally lowers w to
-// the earliest record that waits for a TTL.
+// Watermark.HeldAt lowers the watermark, and Read, Settled and Released of the front. Front.Pending
+// lowers only Read and Settled, so that later steps expect a result for that time. backlog.holdBack
+// finally lowers w to the earliest record that waits for a TTL.
 func (o *Operator) progress(w record.Watermark, more bool) record.Watermark {
 	next := o.queue.Next()
 	// Held records are queued just after record.Beginning (held.go), and all count as that time.

@@ -17,8 +17,8 @@ import (
 // This file compares the Kafka timestamps, and expiry.go the event times.
 //
 // h.TTL has the TTL of each side. A table whose current rows have no TTL may instead have a
-// FinalTTL, which applies only to its final rows. ttlOf returns the one that applies to a row. In
-// all three, 0 means that the row never expires.
+// FinalTTL, which applies only to its final rows. ttlOf returns the one that applies to a row, or
+// 0 if the row has none.
 
 // kafkaTime returns the Kafka timestamp of the row's last record. It is stored in s.arrival only if
 // it differs from s.since, the time at which the row's TTL begins.

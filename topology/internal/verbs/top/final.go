@@ -159,8 +159,8 @@ func (h *retracting) Timer(c *keyed.Call, tag []byte) error {
 // the main tree has more rows than the tree of final rows. If the results of an expired key are to
 // become final (h.final), expire declares them final first.
 //
-// h.finals is not nil here, because a top over a table may have a TTL only if the rows of that table
-// can become final; see expiry.RequireFinalRows.
+// h.finals is not nil here, because a top over a table may have ttl or final_at only if the rows of
+// that table can become final; see expiry.RequireFinalRows and expiry.CompileDeadline.
 func (h *retracting) expire(c *keyed.Call) error {
 	final, err := countRows(h.finals.SelectKey(c.Group, c.Key, nil), math.MaxUint64)
 	// Without a final row, the list is either empty already or has rows that can change.
