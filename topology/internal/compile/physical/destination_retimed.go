@@ -33,7 +33,7 @@ const RetimedPrefix = "retimed "
 // and d then converts the rows. ok is false if there is no such step.
 func (p *Plan) retimedDestination(name string) (d Destination, ok bool) {
 	was := strings.TrimPrefix(name, RetimedPrefix)
-	// UnsortedMark says that a step must not sort its input by time, so it is ignored here too.
+	// UnsortedMark, which says that a step takes its input in arrival order, is ignored too.
 	untimed := strings.NewReplacer(TimedMark, "", UnsortedMark, "").Replace
 
 	for i := range p.Steps {

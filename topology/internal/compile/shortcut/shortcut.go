@@ -99,7 +99,6 @@ func Offer(g *dag.Graph, options rewrite.Options) {
 		}
 	}
 
-	// indexJoins must precede the rules, because starJoin leaves out a join that has an index.
 	if !options.NoRules {
 		indexJoins(indexed)
 		pruneRanked(indexed)

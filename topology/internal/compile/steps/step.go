@@ -73,7 +73,7 @@ type Step struct {
 	Passes  bool    `json:"passes,omitempty"`
 	Origins Origins `json:"origins,omitzero"`
 	// ReadsAll is true if the results may depend on fields that no tree names. The whole input then
-	// counts as read, so an edit of any input field counts as a change of the results.
+	// counts as read.
 	ReadsAll  bool      `json:"reads_all,omitempty"`
 	ResultKey ResultKey `json:"result_key,omitempty"`
 

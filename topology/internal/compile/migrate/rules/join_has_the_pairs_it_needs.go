@@ -55,9 +55,8 @@ func joinToRevise(p diff.Pair, lacksPairs bool) action.Reviser {
 	_, could := reviserOf(p, p.Before, p.Was)
 	switch join, can := reviserOf(p, p.Now, p.Is); {
 	// There is no revision in three cases. The stored join does not allow one (!could). Or pairs
-	// are missing, but the new join has a sorted copy, whose earlier results may wait downstream as
-	// those of any join that sorts. Or no pair is missing now, and a later edit could still revise
-	// the new join (can).
+	// are missing, but the new join has a sorted copy. Or no pair is missing now, and a later edit
+	// could still revise the new join (can).
 	case !could, p.Is.Copied && lacksPairs, can && !lacksPairs:
 		return nil
 	// The new join sorts by time, as it does for a window downstream. Such a window takes the added
