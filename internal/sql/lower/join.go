@@ -23,8 +23,8 @@ func joinRole(r *relation.Relation) string { return "join-" + itemName(r.Join.Al
 // join writes a map for each side, the verb join, and a filter for the further conditions.
 func (l *lowering) join(r *relation.Relation) stream {
 	// r may end a chain of joins that can run in another order. With DimensionsFirst, the whole
-	// chain is written in that order instead; see dimensions.go. HasMovableJoins tells Lower that
-	// the job has such a further form.
+	// chain is written in that order instead; see dimensions.go. HasMovableJoins tells
+	// withDimensionsFirst that the job has such a further form.
 	if chain := l.chainTo(r); chain != nil {
 		l.HasMovableJoins = true
 		if l.DimensionsFirst {

@@ -55,7 +55,8 @@ type Context struct {
 	// that grouping to assign the rows to windows, instead of making a row for each window.
 	//
 	// Joined is true for a side of a join. A join needs single, finished rows, so a window in that
-	// side is not left to the grouping. Its steps also get the alias of the side in their names.
+	// side is not left to the grouping. The steps for the rows of a window and for MATCH_RECOGNIZE
+	// also get the alias of the side in their names.
 	Grouped, Joined bool
 	// LookedUp is true for the table after FOR SYSTEM_TIME AS OF. A filesystem or jdbc table then
 	// stays a table with a key. Anywhere else it is read as a stream of its rows.

@@ -73,8 +73,8 @@ func rankedColumns(r *relation.Relation, columns []relation.Column) (*relation.R
 // byPrimaryKey returns the rows of a regular join under the PRIMARY KEY of t, or nil after an
 // error. It builds a top-1 for each such key, in which the latest row wins.
 //
-// The top-1 is that of a query without a ROW_NUMBER column (Number is -1). Its names and its flag
-// UniqueKey follow the same rules as in lastRowByKey.
+// The top-1 is that of a query without a ROW_NUMBER column (Number is -1). lastRowByKey explains
+// UniqueKey and Previously.
 func byPrimaryKey(
 	b *clause.Builder, at syntax.Pos, t *tabledef.Table, r *relation.Relation, assigned []relation.Column,
 ) *relation.Relation {

@@ -38,7 +38,7 @@ func (c *Node) lead(ctx context.Context, coordinate func(context.Context) error)
 	defer c.registry.close()
 	stopReleasing := c.releaseSpares()
 	defer stopReleasing()
-	// errStopping means that such a shutdown has ended that wait. endTerm then resigns, as after a drain.
+	// errStopping means that a shutdown has ended a wait in beginTerm. endTerm then resigns.
 	err := c.beginTerm(ctx)
 	if err == nil {
 		err = c.whileConnected(ctx, func(ctx context.Context) error { return c.coordinateOncePaused(ctx, coordinate) })

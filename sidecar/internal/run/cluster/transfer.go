@@ -131,8 +131,8 @@ func (c *Node) survey(all []*remote) revision.Cluster {
 // takesOver reports whether the job switches to the revision of m once the checks of that revision
 // have passed. It assumes that they pass, because m learns its result before the leader does. In
 // between, m would otherwise report itself ready, and the roll would go on; see readiness. It
-// assumes the same for the other instances of that revision, unless one of them cannot reach a
-// service that the present instances do reach (SharesOutages).
+// assumes the same for each other instance of that revision whose outages, if any, the present
+// instances have too (SharesOutages).
 func (c *Node) takesOver(m *remote, all []*remote) bool {
 	view := c.compare(all)
 	passes := func(o *remote) bool { return o == m || o.revision == m.revision && view.SharesOutages(o.probes()) }

@@ -32,7 +32,8 @@ func rollBack(
 	s.Logger.Warn("rolling back on request; the results since the savepoint are written again",
 		"savepoint", saved.Name, "of_checkpoint", saved.Checkpoint, "last_checkpoint", m.Checkpoint)
 	// Store how far the job had read, so that later commands know which input was read twice. The file
-	// may precede a restore that fails: it counts only once a checkpoint names m in Origin.Replayed.
+	// stays even if the restore fails. The job uses it only through Origin.Replayed, which is set
+	// below, but weir dlq reads the newest such file in any case (Catalog.LastReplay).
 	if !load.isDryRun() {
 		if err := load.catalog.RecordReplay(ctx, m); err != nil {
 			return nil, err

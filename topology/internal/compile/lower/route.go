@@ -21,8 +21,8 @@ import (
 type Partitions map[string]int
 
 const (
-	// The bounds for the number of key groups that the planner chooses. A job keeps the number of its
-	// first start, and each subtask needs a group, so minGroups leaves room to add subtasks later.
+	// The bounds for the number of key groups that the planner chooses. A checkpoint with state fixes
+	// that number, and each subtask needs a group, so minGroups leaves room to add subtasks later.
 	// maxGroups must stay within the limit of package statestore, which is 65536.
 	minGroups = 128
 	maxGroups = 32768

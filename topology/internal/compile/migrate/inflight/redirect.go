@@ -26,7 +26,7 @@ import (
 //
 // The order matters. afterConversion gives the names by which the transitions know the stored
 // steps. withSharers adds destinations that the later calls must see too. withSortedCopies comes
-// last, because it changes those names into the ones of the new plan.
+// last, because it renames the destinations of steps that gain or become a sorted copy.
 func Redirect(list decision.List, destinations []string) []string {
 	destinations = afterConversion(list, destinations)
 	destinations = withSharers(list, destinations)
