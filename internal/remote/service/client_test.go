@@ -436,6 +436,18 @@ func TestRetriesHideEchoedSecrets(t *testing.T) {
 	}
 }
 
+func TestReasonsHideTheValuesOfAQueryAndOfCookies(t *testing.T) {
+	url := serve(t, answer(`{"keys":[{"reject":[{"of":0,"error":"customer query-HUSH, crumb-HUSH, cGFkZGVk=="}]}]}`))
+	var reply Reply
+	must(t, connect(t, Endpoint{
+		URL:     url + "/?customer=query-HUSH&n=1",
+		Headers: map[string]string{"Cookie": "sid=crumb-HUSH; a=1", "X-Key": "cGFkZGVk=="},
+	}).Do(t.Context(), callOf(1), &reply))
+	if got := reply.Outcomes[0].Rejections[0].Error; got != "customer ***, ***, ***" {
+		t.Errorf("error = %q", got)
+	}
+}
+
 func TestRejectionsHideEchoedSecrets(t *testing.T) {
 	url := serve(t, answer(`{"keys":[{"reject":[{"of":0,"error":"shop refuses token-HUSH\nfor ann"}]}]}`))
 	var reply Reply

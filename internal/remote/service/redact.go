@@ -1,6 +1,7 @@
 package service
 
 import (
+	"slices"
 	"strings"
 	"unicode"
 )
@@ -60,17 +61,28 @@ func (r *Reply) hasReasons() bool {
 // hideInReasons hides the secrets in the reasons that the service gives for its rejections and
 // retries. Those texts go to dead letters, the log and the status.
 func (r *Reply) hideInReasons(secrets []string) {
-	for token := range strings.FieldsSeq(strings.Join(secrets, " ")) {
-		if len(token) < minTokenBytes {
-			continue
-		}
+	for _, token := range tokensOf(secrets) {
 		for i := range r.Outcomes {
 			r.Outcomes[i].hideInReasons(token)
 		}
 	}
 }
 
-// hideInReasons replaces one word of a secret with ***.
+// tokensOf returns the parts of the secrets that a service may repeat: each word, followed by the
+// values in it if it is a list such as a=1&b=2. It leaves out those below minTokenBytes.
+func tokensOf(secrets []string) (tokens []string) {
+	isSeparator := func(r rune) bool { return r == '&' || r == ';' || r == ',' }
+	for word := range strings.FieldsSeq(strings.Join(secrets, " ")) {
+		tokens = append(tokens, word)
+		for pair := range strings.FieldsFuncSeq(word, isSeparator) {
+			_, value, _ := strings.Cut(pair, "=")
+			tokens = append(tokens, value)
+		}
+	}
+	return slices.DeleteFunc(tokens, func(token string) bool { return len(token) < minTokenBytes })
+}
+
+// hideInReasons replaces one part of a secret with ***.
 func (o *Outcome) hideInReasons(token string) {
 	for i := range o.Rejections {
 		o.Rejections[i].Error = strings.ReplaceAll(o.Rejections[i].Error, token, "***")
