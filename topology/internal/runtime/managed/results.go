@@ -2,6 +2,7 @@ package managed
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -28,13 +29,22 @@ func (b Branches) side(name string) (uint8, bool) {
 	return uint8(i + 1), i >= 0
 }
 
-// Check returns an error if the results of an invocation exceed a limit or name an unknown branch.
+// errReservedHeader refuses a header that would count as internal (record.Header.Internal), because
+// such a header is removed before its record is written.
+var errReservedHeader = errors.New("the value of a result's header begins with bytes that Weir reserves; " +
+	"encode it, for example as base64")
+
+// Check returns an error if the results of an invocation exceed a limit, name an unknown branch, or
+// have a reserved header.
 func (b Branches) Check(results []invoke.Result) error {
 	size := 0
 	for i := range results {
 		r := &results[i]
 		if _, ok := b.side(r.To); !ok {
 			return fmt.Errorf("a result goes to the branch %.80q, which the operator does not list in branches", r.To)
+		}
+		if slices.ContainsFunc(r.Headers, record.Header.Internal) {
+			return errReservedHeader
 		}
 		size += len(r.Key) + len(r.Value)
 		for _, h := range r.Headers {
