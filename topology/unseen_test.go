@@ -15,6 +15,7 @@ func TestUnseenNestedFields(t *testing.T) {
 	set := func(path, text string) OperatorSpec {
 		return OperatorSpec{Args: []verb.Arg{{Name: "set", Items: []verb.Arg{{Name: path, Text: text}}}}}
 	}
+	bothNames := []verb.Arg{{Text: "c.e_mail"}, {Text: "c.email"}}
 	values := []string{`{"c":null}`, `{"c":{}}`, `{"c":{"phone":"5","email":"e","home":{"city":"x"}}}`}
 	for _, c := range []struct {
 		operators []OperatorSpec
@@ -30,6 +31,7 @@ func TestUnseenNestedFields(t *testing.T) {
 		{[]OperatorSpec{set("c.emial", "sha256(c?.emial)")}, `did you mean "c.email"?`},
 		{[]OperatorSpec{{Filter: "c != 1"}, drop("c.phnoe")}, `did you mean "c.phone"?`},
 		{[]OperatorSpec{{Map: []NamedText{{Name: "c", Text: "c"}}}, drop("c.phnoe")}, `did you mean "c.phone"?`},
+		{[]OperatorSpec{{Args: []verb.Arg{{Name: "drop", Items: bothNames}}}}, "keep both"},
 		{[]OperatorSpec{drop("c.home.city")}, ""},
 		{[]OperatorSpec{set("c.email", "sha256(c?.email)")}, ""},
 		{[]OperatorSpec{set("c.hash", "sha256(c?.email)")}, ""},

@@ -118,9 +118,21 @@ func (s *Scope) unseenPaths() (unseen []UnseenField) {
 		if match := nearest.Match(w.path[g.depth], g.members); match != "" {
 			meant := slices.Clone(w.path)
 			meant[g.depth] = match
-			advice = fmt.Sprintf("did you mean %q?", strings.Join(meant, "."))
+			advice = s.suggestPath(meant)
 		}
 		unseen = append(unseen, UnseenField{w.name, records, "a field with another name passes unchanged, " + advice})
 	}
 	return unseen
+}
+
+// suggestPath returns the advice for a path that no record has had, if meant resembles it. After a
+// producer has renamed a field, a correct job drops or masks both names. Without the old name, a
+// rebuild would let that field of the older records pass.
+func (s *Scope) suggestPath(meant []string) string {
+	name := strings.Join(meant, ".")
+	if slices.ContainsFunc(s.watched.paths, func(w *watchedPath) bool { return slices.Equal(w.path, meant) }) {
+		return fmt.Sprintf("and the operator also names %q; "+
+			"if the field was renamed, keep both names for the older records, and otherwise check its spelling", name)
+	}
+	return fmt.Sprintf("did you mean %q?", name)
 }
