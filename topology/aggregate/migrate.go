@@ -16,9 +16,11 @@ import (
 // rewritten with its count and an empty sum.
 //
 // The migration also drops the entries that have expired but are still in the checkpoint. Otherwise
-// an edit that removes the TTL would bring them back. The mark of each key group tells which those
-// are, so the migration must get the marks before the entries of the keys. A mark is also called the
-// clock entry of its key group.
+// an edit that removes the TTL would bring them back. Each key group has a mark (expiry.Mark), also
+// called its clock entry. The mark has the time that the group has reached, and a threshold: an
+// entry whose TTL runs from an earlier time has expired. So the migration must get the marks before
+// the entries of the keys. They are in clockTable for a TTL by processing time, and in eventTable
+// for one by event time.
 
 const valuesTable = "values"
 
@@ -27,7 +29,8 @@ type Migration struct {
 	// from is the stored layout, and to is that of the new pipeline.
 	from, to *Layout
 	// since is the time of last use for the entries whose stored time is missing or unusable: they
-	// gain a TTL, or it switches between event time and processing time.
+	// gain a TTL, or it switches between event time and processing time. It is unrelated to
+	// expiry.Mark.Since, which is the stored threshold.
 	since int64
 	// sources has, for each new field, the index of the stored field that it continues, or -1.
 	sources []int
@@ -37,8 +40,8 @@ type Migration struct {
 	invalid       error
 	seen          seenMigration
 	buf           []byte
-	// exist has the horizon of each key group, if the stored state had a TTL. An entry whose TTL
-	// runs from an earlier time has expired.
+	// exist has the threshold of each key group in Unix milliseconds, if the stored state had a TTL.
+	// An entry still exists if its TTL runs from that time or a later one.
 	exist map[record.KeyGroup]int64
 }
 
@@ -50,6 +53,8 @@ func NewMigration(from, to *Layout) *Migration {
 	written.Form = thirdForm
 	before, fromErr := from.entries()
 	after, toErr := written.entries()
+	// shared converts the fields of a layout to the type of package accumulate, whose Match finds the
+	// stored field for each new one.
 	m := &Migration{
 		from: from, to: to, before: before, after: after, invalid: errors.Join(fromErr, toErr),
 		sources: to.shared().Match(from.shared()), exist: map[record.KeyGroup]int64{},
@@ -126,10 +131,10 @@ func (m *Migration) Value(table string, group record.KeyGroup, key, value []byte
 // noteMark sets m.exist from the stored mark of a key group. It ignores the entries of other
 // tables.
 //
-// The stored horizon (mark.Since) can lag behind, so some entries above it are more than a TTL old.
-// If the new TTL counts the same kind of time, those stay, because late records may still need them,
-// and the operator expires them itself. Otherwise nothing would remove them on time, so the threshold
-// rises to one TTL before the group's time.
+// The stored threshold (mark.Since) can lag behind, so some entries above it are more than a TTL
+// old. If the new TTL counts the same kind of time, those stay, because late records may still need
+// them, and the operator expires them itself. Otherwise nothing would remove them on time, so the
+// threshold rises to one TTL before the group's time.
 func (m *Migration) noteMark(table string, group record.KeyGroup, value []byte) {
 	mark, ok := expiry.ReadMark(value)
 	life := m.from.Life

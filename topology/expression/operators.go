@@ -14,6 +14,9 @@ import (
 
 // This file defines the operators for all values. Package typed and expr's machine both call them.
 
+// negate implements the unary minus. Negating the least int64 is an overflow, and so an error. An
+// int of more than 64 bits (IsLargeInt) counts as its nearest float, as in the binary +, - and *,
+// so its result may lose digits.
 func negate(v row.Value) (row.Value, error) {
 	switch v.Kind() {
 	case row.IsInt:
@@ -60,6 +63,8 @@ func equal(l, r row.Value) bool {
 	case l.Kind() == row.IsInt && r.Kind() == row.IsInt:
 		return l.Int() == r.Int()
 	case l.IsNumber() && r.IsNumber():
+		// Order agrees with == on numbers, except that it takes two NaNs for equal. Both paths below
+		// rule that out. Order compares ints of any size and decimals exactly.
 		if (l.Kind() == row.IsFloat || r.Kind() == row.IsFloat) && !eitherDecimal(l, r) {
 			return l.Float() == r.Float()
 		}
@@ -147,8 +152,10 @@ func noResult(operator string, l, r row.Value) error {
 	return fmt.Errorf("%s is not defined for values of type %s and %s", operator, l.Kind(), r.Kind())
 }
 
-// remainder implements %. It takes ints and decimals, and a float that was read from a record and is
-// whole, such as 200.0. A computed float and null are errors.
+// remainder implements %. It takes ints and decimals. It also takes a float that still has its
+// source text, as one read from a record does, if that text is a whole number such as 200.0.
+// Value.As converts such a float to an int by its digits. A computed float has no text, so it is an
+// error even if it is whole. So are null and a divisor of zero.
 func remainder(l, r row.Value) (row.Value, error) {
 	if l.Kind() == row.IsInt && r.Kind() == row.IsInt && r.Int() != 0 {
 		return row.OfInt(l.Int() % r.Int()), nil

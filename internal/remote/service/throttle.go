@@ -45,11 +45,11 @@ type Caller struct {
 	ticket ticket
 	// expiry ends a turn that is granted and not used.
 	expiry *time.Timer
-	// load.abandoned is the number of events in calls that have timed out, on which the service may
-	// still be working. own counts this caller's timeouts in a row, with no timeout of another caller
-	// and no reset of load.abandoned in between. ownAt is load.timeouts after the last of them. If
-	// own equals load.abandoned, all abandoned work consists of this caller's calls of one event
-	// each.
+	// own and ownAt let End tell whether only this caller's timeouts have left work in the service.
+	// own counts this caller's timeouts in a row. The count starts again after a timeout of another
+	// caller, a successful call of any caller, or Excuse. ownAt is the value of load.timeouts, which
+	// counts the timeouts of all callers, after this caller's last one. If the two differ, another
+	// caller has timed out since.
 	own, ownAt int
 }
 
@@ -71,7 +71,11 @@ func (t *Throttle) NewCaller(wake func()) *Caller { return &Caller{throttle: t, 
 
 // Begin reports whether a call may start now, and returns the most events that it may have. If it
 // may, the caller must later call End or Cancel. If not, the caller is queued, and should repeat
-// Begin when it is woken. With alone, no other call is in flight during this one.
+// Begin when it is woken.
+//
+// With alone, no other call is in flight during this one. The dispatcher of package call asks for
+// that after a call with a single event has timed out. It can then tell whether the event causes
+// the timeouts, or the load of other calls.
 func (c *Caller) Begin(alone bool) (events int, ok bool) {
 	t := c.throttle
 	t.mu.Lock()
@@ -91,10 +95,12 @@ func (c *Caller) Begin(alone bool) (events int, ok bool) {
 	return t.mu.load.size, true
 }
 
-// End ends a call with the given number of events, for which the Client has returned err. It
-// reports whether the call has timed out with a single event, while the service could not be busy
-// with other calls that had timed out, except for this caller's own calls of one event. The event
-// is then a likelier cause than overload.
+// End ends a call with the given number of events, for which the Client has returned err.
+//
+// suspect is true if the call has timed out, and its event is a likelier cause than overload. A
+// service may go on working on a call after its timeout, and so delay the next ones. So suspect
+// requires that this call, and all others that have timed out since the last success or Excuse,
+// came from this caller and had one event each.
 func (c *Caller) End(events int, took time.Duration, err error) (suspect bool) {
 	t := c.throttle
 	t.mu.Lock()
@@ -107,6 +113,8 @@ func (c *Caller) End(events int, took time.Duration, err error) (suspect bool) {
 		}
 		l.timedOut(s)
 		c.own, c.ownAt = c.own+1, l.timeouts
+		// l.abandoned counts the events of those calls, and c.own counts only this caller's calls. A
+		// call of another caller, or one with several events, makes l.abandoned the greater.
 		suspect = c.own == l.abandoned
 	} else if err == nil {
 		l.replied(s)

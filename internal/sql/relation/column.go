@@ -22,9 +22,10 @@ type Column struct {
 	Read *expr.Expr
 	// FromKey reads it from their keys alone. It is nil unless the column is constant or in Facts.Key.
 	FromKey *expr.Expr
-	// SpellsKey is a part of the key whose different values give the column different values, or
-	// nil. For the column 'shop-' || id, that is id. The column can then stand for that part in
-	// the PRIMARY KEY of a sink. SpellsKey is valid only in a relation with a Query.
+	// SpellsKey is set if the column identifies a row as well as some part of the relation's key
+	// does, and is the expression that reads that part. With the key id, the column 'shop-' || id
+	// differs whenever id does, so its SpellsKey reads id. The column can then stand for id in the
+	// PRIMARY KEY of a sink. SpellsKey is valid only in a relation with a Query.
 	SpellsKey *expr.Expr
 	Timing    eventtime.Timing
 	// Source is set if the column is a part of the key of a group, and tells how that part is
@@ -123,7 +124,10 @@ func (s FieldSet) Claim(name string) string {
 	return field
 }
 
-// PlainField matches the names that can be part of a field without quotes.
+// PlainField matches the SQL names that can go unchanged into the name of a generated field or
+// variable, which expressions then read without quotes. They have only ASCII letters, digits and
+// underscores. The limit of 100 characters refuses no name: callers replace a longer name, like any
+// other that does not match, by its hash.
 var PlainField = regexp.MustCompile(`^\w{1,100}$`)
 
 // KeySource describes a part of a group's key as the script has it: Value computes the part from

@@ -54,8 +54,9 @@ type DB struct {
 	tallies   map[uint32]*tally
 	pending   []pendingSSTable
 	rebuilds  rebuilds
-	// ingested is Pebble's name for the SSTable that it ingested last. restored maps the names of
-	// the SSTables that were ingested at the opening to Pebble's names.
+	// Pebble renames each SSTable that it ingests to a number of its own, such as 000012.sst.
+	// ingested is that name for the last one. restored has those names for the SSTables that were
+	// ingested at the opening, by their names in the checkpoint; see PebbleName.
 	ingested string
 	restored map[string]string
 	// groups are the key groups that the database serves. After a rescale it may also hold entries of
@@ -65,7 +66,9 @@ type DB struct {
 	compactions *compactions
 	// closing aborts compactions and index rebuilds.
 	closing *atomic.Bool
-	tables  int // the number of table names that it has
+	// tables is the number of state tables whose names the database has stored. A flush compares it
+	// with the store's number, to tell whether it must write new names.
+	tables int
 	// begun is true once the database has ingested an SSTable with the format record (metadata.go)
 	// since it was opened. A restored database needs such an ingestion too: Pebble writes no
 	// MANIFEST before the first change, so the next checkpoint would have an empty one.
@@ -85,6 +88,7 @@ func open(dir string, o Config, readOnly bool) (*DB, error) {
 		shared = NewShared(o.CacheBytes/8, 1)
 		defer shared.Close()
 	}
+	// shared.turns has the compaction slots, which all databases of the process share.
 	d := &DB{
 		restored: map[string]string{}, separated: map[uint32]bool{}, rebuilds: rebuilds{begun: map[uint32]bool{}},
 		compactions: newCompactions(o.opening, o.paused, shared.turns), closing: new(atomic.Bool),
@@ -108,6 +112,7 @@ func open(dir string, o Config, readOnly bool) (*DB, error) {
 	if err != nil {
 		return nil, err
 	}
+	// caches.pins holds the Bloom filters that lookups need but the block cache has evicted.
 	d.many = multiget.NewWithPins(options, tableFiles{o.FS, dir, shared.files, damaged}, caches.pins)
 	options.ReadOnly, options.DisableAutomaticCompactions = readOnly && len(left) == 0, readOnly
 	options.DisableTableStats = readOnly // only compactions need them
@@ -121,6 +126,7 @@ func open(dir string, o Config, readOnly bool) (*DB, error) {
 		if err != nil {
 			return err
 		}
+		// The wrapper versioned invalidates d.listing after each ingestion or excise.
 		d.db, d.write = versioned{db, &d.listing.version}, options.MakeWriterOptions(0, sstableFormat)
 		return d.ingestRestored(left)
 	})
@@ -342,7 +348,9 @@ func (d *DB) ingestRestored(files []string) error {
 	return nil
 }
 
-// PebbleName returns the name under which the database has a file that it was restored from.
+// PebbleName returns the name under which the database has a file that it was restored from. The
+// restore records under that name that the checkpoint store has the file already, so that later
+// checkpoints need not upload it again. A file that was not ingested keeps its name.
 func (d *DB) PebbleName(file string) string {
 	if table, ok := d.restored[file]; ok {
 		return table

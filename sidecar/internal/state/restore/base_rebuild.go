@@ -21,9 +21,10 @@ type rebuilder struct {
 	load *loader
 	// last is the checkpoint that the attempt follows.
 	last *checkpoint.Manifest
-	// manifest is the file of the last committed checkpoint, and returnTo is the file of last. They
-	// differ if the job abandons an earlier replay. PlanRebuild and ResolveRound, which run beside the
-	// job, leave both zero.
+	// manifest is the file of the last committed checkpoint. returnTo is the file of the last one
+	// with the job's complete state. They differ if the last committed checkpoint belongs to the
+	// replay of a rebuild, whether or not the job abandons that replay: returnTo is then from before
+	// that rebuild. PlanRebuild and ResolveRound, which run beside the job, leave both zero.
 	manifest, returnTo record.Blob
 }
 

@@ -18,9 +18,10 @@ import (
 // wrong rows must be corrected, or if unchanged queries keep their newer state.
 
 // rollBack restores the savepoint of a rollback request. It returns nil if no request applies to
-// m, the checkpoint that the attempt follows. returnTo is the file of m, and manifest is the file of
-// the last committed checkpoint. The two differ only if the job abandons the replay of a rebuild: m
-// is then the checkpoint from before that rebuild.
+// m, the checkpoint that the attempt follows. manifest is the file of the last committed
+// checkpoint, and returnTo is the file of the last one with the job's complete state. The two
+// differ if the last committed checkpoint belongs to the replay of a rebuild. returnTo is then from
+// before that rebuild, whereas m is from before it only if the job abandons the replay.
 func rollBack(
 	ctx context.Context, load *loader, m *checkpoint.Manifest, manifest, returnTo record.Blob,
 ) (*draft, error) {

@@ -21,7 +21,8 @@ type storedTables struct {
 }
 
 // tables adds the stored rows and the input positions of the sources in t to the draft at. A draft
-// is the restore point that the phases are building, and this one has no state yet.
+// is the restore point that the phases are building, and this one has no state yet. at.continuing
+// has the settings with the graph that the job will run, which is adapted to the stored state.
 func (l *loader) tables(ctx context.Context, at *draft, t storedTables) error {
 	from, err := stored.Checkpoint{Manifest: t.last}.OnlyTables(t.sources)
 	if err != nil {
@@ -46,10 +47,13 @@ func (l *loader) tables(ctx context.Context, at *draft, t storedTables) error {
 	}
 
 	at.entries = stored.CheckpointEntries(from, l.settings, t.catalog)
+	// An edit between topic and topic_pattern changes the name of a source in the plan. The stored
+	// positions and records have the former name, so the plan must keep it.
 	at.Plan.KeepSourceNames(from.Positions)
 	inFlight := from.InFlightRecords(t.catalog, at.Transitions)
-	// The first result lists input records to read again from Kafka. It is not needed here, because
-	// the records of a table are never read again.
+	// The first result lists input records to read again from Kafka, in place of in-flight records
+	// that do not fit the plan. It is empty here, because only a stream can be read again in that way
+	// (blueprint.Rereadable), and all of these sources are tables.
 	if _, err := inFlight.Check(ctx, l.settings, at.Plan); err != nil {
 		return err
 	}

@@ -65,6 +65,8 @@ func (f *follower) lagFromNow(ctx context.Context, topic string) scan.Lag {
 // earlier gap was not ruled out, the later ones of its partition cannot be either.
 func (r *replica) hasFirstGap(cursor *scan.Cursor, partitions int) bool {
 	for p := range int32(partitions) {
+		// r.next[p] is the offset that the replica has yet to apply. BeginFrom is true if the cursor
+		// has passed a gap, and its first gap does not begin before that offset.
 		if found := cursor.Gaps(p); found.BeginFrom(r.next[p]) {
 			return true
 		}
@@ -83,6 +85,8 @@ func (r *replica) noteGaps(ctx context.Context, cursor *scan.Cursor, partitions 
 		found := cursor.Gaps(p)
 		// A trim of offsets that held only transaction markers has lost nothing; see markers.go.
 		found.Trimmed = found.Trimmed && cursor.Position(p) > r.markers.ends[p]
+		// Compacted is the offset after the last gap that compaction may have caused, or 0. If it is
+		// not above r.next[p], the gap is not among the offsets that the replica has yet to apply.
 		if found.Compacted <= r.next[p] && !found.Trimmed {
 			continue
 		}
@@ -97,9 +101,13 @@ func (r *replica) noteGaps(ctx context.Context, cursor *scan.Cursor, partitions 
 	return nil
 }
 
-// replaceable reports whether a new replica is known to serve as well as r. That is not so if Kafka
-// has trimmed the topic, because a new replica would lack those rows. Nor is it so if r is still
-// loading and has passed gaps: r must then catch up with a later cut, and so would every new one.
+// replaceable reports whether a new replica is known to serve as well as r. The follower asks when
+// r is so far behind that loading a new replica would be faster than reading on.
+//
+// The result is false if Kafka has trimmed the topic, because a new replica would lack those rows.
+// It is also false if r is still loading and has passed gaps. Such a replica may have to catch up
+// with a later cut before it is published (checkGaps). A new one would pass the same gaps, and fall
+// behind in the same way.
 func (r *replica) replaceable(ctx context.Context) bool {
 	if r.log == nil && !r.gaps.last.IsZero() { // log is nil until the replica is published
 		return false
@@ -142,6 +150,10 @@ func (r *replica) checkGaps(ctx context.Context, cut commits.Cut) error {
 
 // checkNoTransaction returns errCompacted if the spans have a record of a committed transaction, or
 // a gap where compaction may have removed one.
+//
+// A record outside a transaction is ignored, although it too may have replaced a row. If another
+// producer has written it, a cut includes it only once the job writes to that partition or
+// restarts. The view could wait for such a cut forever.
 func (r *replica) checkNoTransaction(ctx context.Context, spans []scan.Span) error {
 	cursor := r.client.Cursor(r.topic, spans)
 	err := cursor.Each(ctx, func(fetched *scan.Record) error {

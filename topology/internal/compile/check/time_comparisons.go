@@ -29,6 +29,8 @@ func (c *compilation) checkTimeComparisons() {
 // timeMismatches yields each expression that has a wrong comparison of a timestamp, with the reason.
 func timeMismatches(g *dag.Graph) iter.Seq2[verb.Arg, string] {
 	return func(yield func(verb.Arg, string) bool) {
+		// copied finds the type that a field has in its source, if the operators in between have only
+		// copied the field, as map: {placed: at} does. A computed field has no such type.
 		copied := copiedTypesOf(g)
 		for i := range g.Operators {
 			o := &g.Operators[i]
@@ -50,7 +52,9 @@ func timeMismatches(g *dag.Graph) iter.Seq2[verb.Arg, string] {
 // field is a timestamp. The field is then compared as text, which is right only if both sides have
 // the same zone and number of digits.
 func timeMismatch(c *copiedTypes, o *dag.OperatorNode, sides expression.Comparison) string {
-	// An operand that is known to be a time is compared as one, so only a constant can be wrong.
+	// IsTime is true for an operand whose type was known at compile time to be a timestamp or a date,
+	// as from the schema of the source or from a field that it declares as a time. Such an operand is
+	// compared as a time, so only a constant can be wrong.
 	if o.Scope.IsTime(sides.Path) || o.Scope.IsTime(sides.OtherPath) {
 		return schemas.NotATime(sides.Path, c.inputType(o, sides.Path), sides.Constant)
 	}
@@ -63,8 +67,10 @@ func textMismatch(c *copiedTypes, o *dag.OperatorNode, sides expression.Comparis
 }
 
 // WrongTimeComparisons repeats the check while the job runs, for sources whose schema is inside
-// their records, and so was unknown to the compiler. It returns a message for each timestamp that
-// is compared as text with a value in another form. Any goroutine may call it.
+// their records, and so was unknown to the compiler. Such a source notes the time fields of that
+// schema as it decodes records, so the same search finds more types than at compile time. The
+// result has a message for each timestamp that is compared as text with a value in another form.
+// Any goroutine may call it.
 func WrongTimeComparisons(g *dag.Graph) (messages []string) {
 	if !slices.ContainsFunc(g.Sources, func(s dag.SourceNode) bool { return s.Decoding.DescribedByRecords() }) {
 		return nil

@@ -27,7 +27,12 @@ func Options(aggregate *verb.Verb) []verb.Property {
 // NAME". Checkpoints store those texts and compare them, so a new release must pass the same name
 // for the same function.
 func Compile(c *verb.Compiler, function string) (verb.Compiled, *State) {
+	// A verb.Origin tells what a result is computed from, so that Weir can detect an edit that
+	// changes a key downstream. Means says that as a text, and Recipe in a form that does not depend
+	// on the spelling of expressions. Here both have only the name of the function.
 	origin := &verb.Origin{Means: "value of " + function, Recipe: recipe.Call("value of "+function, nil)}
+	// The function gets an ID with each event (events.go). The results of one flat_map upstream share
+	// an offset, so UsesIDs makes Weir number them, which keeps their IDs apart.
 	compiled := verb.Compiled{
 		Output:   &verb.Output{Format: format.JSON, Origin: origin},
 		KeyMeans: "key of " + function, Branches: c.Args.Get("branches").Items, UsesIDs: true,

@@ -39,9 +39,11 @@ const (
 	ByArrival
 	// AnyBetweenExpiries allows any order among the records that fall between two expiries of their
 	// key. A count is an example: its last value before each expiry is the same in all such orders,
-	// and only its intermediate results differ.
+	// and only its intermediate results differ. A record still waits if an expiry of its key may lie
+	// between it and the records that it would overtake.
 	AnyBetweenExpiries
-	// Any allows any order, because the due time of a result does not depend on the order.
+	// Any allows any order, even across an expiry, so no record waits for its turn. A regular join
+	// whose results are no table has it: the due time of a result does not depend on the order.
 	Any
 )
 
@@ -64,8 +66,9 @@ type Step struct {
 	// event time and by Kafka timestamps.
 	BothTimes bool
 	// Joined is true downstream of a join. A joined record carries the Kafka timestamp of just one of
-	// its two input records, which may be the older one. The step therefore raises that timestamp
-	// to at least the event time.
+	// its two input records, which may be the older one. The step therefore raises that timestamp to
+	// at least the event time. It also takes the due time of such a record for the record's own time
+	// (keyed.Call.ownTime).
 	Joined bool
 	// Retains is true for a step that groups a stream, if nothing downstream has a TTL, a window or
 	// a lookup. It then does not matter when exactly the step removes an expired group. So after
@@ -79,9 +82,10 @@ type Step struct {
 	// WithoutKafka is true if the records come from files or a test, and so have no time of arrival.
 	// A TTL then counts only the times of the records, even with BothTimes.
 	WithoutKafka bool
-	// Calm has, for each side of a join, the milliseconds after a change in which a row cannot
-	// become final. For the results of an aggregate, that is its TTL. A record within that time
-	// need not wait to learn whether the row is final.
+	// Calm has, for each side of a join, the milliseconds after a change in which a row cannot become
+	// final. For the results of an aggregate, that is its TTL. While the join sorts a backlog, a
+	// record may have to wait until it is known whether the row that it matches is final. Within that
+	// time after the row's last change, the join handles the record without that wait.
 	Calm [2]int64
 	// Loads is true if the results feed the table of a lookup, whose stream waits until that table
 	// has caught up. While the step still holds records of a backlog, it then sets Loading in its

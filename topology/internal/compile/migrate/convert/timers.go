@@ -40,8 +40,13 @@ func wakeToRevise(a action.RevisePairs, step string, c *Converter, walk Walk, em
 }
 
 // keepStream is for a join that keeps the rows of its stream while a backfill replaces its table.
-// It emits timers for the results of rows without a match, which no scanned row would trigger. It
-// fails if a record of the stream waits in the join, because the restore drops the queue.
+// A row of the stream may have a result although nothing matches it, as in an outer join or an anti
+// join. The backfill scans the table, and each scanned row triggers only the results of its
+// matches. So keepStream emits timers that make the join emit the results of the unmatched rows.
+//
+// The migration of such a join (Rejoiner.KeepStream) keeps only the stored rows of the stream, and
+// so drops the queue with all other entries. No scan would bring back a record of the stream that
+// waits in the queue, so keepStream fails if there is one.
 func keepStream(k *action.KeepStream, step string, c *Converter, walk Walk, emit func(verb.Entry) error) error {
 	timers := keyed.NewTimerWriter(c.to, emit)
 	err := walk(step, func(e verb.Entry) error {

@@ -21,9 +21,11 @@ import (
 
 // If an edit changes a lookup from ON shop = code to ON branch = code, the records that wait in it
 // have the wrong keys. This file takes them out, and passes them through the lookup's new key step.
-// The lookup also stores each row of its table under the value that ON compares, here code. An edit
-// may change that side of ON too, so the rows cannot stay either. Normally a backfill provides them
-// again. Otherwise (Reenter.WithTable), they are taken out and get new keys, before the stream.
+// The lookup also stores each row of its table under the value that ON compares, here code. In this
+// example those keys stay right, but with ON shop = name they would be wrong too. The restore does
+// not tell the two cases apart, and never leaves the rows in place. Normally a backfill provides
+// them again. Otherwise (Reenter.WithTable), they are taken out and get new keys, before the
+// stream.
 //
 // The checkpoint has a record in the lookup's state, in flight at the receiver, or in flight at the
 // sender. The age of a record is a sort key that puts those three in this order, oldest first. It
@@ -73,9 +75,10 @@ func reenter(
 		Reenter: action.Get[*action.Reenter](t.Actions), stream: forwarding{step: t.From}, sources: physical.SourceNames(p),
 		sorted: [2]*spill.Sorter{spill.NewSorter(dir), spill.NewSorter(dir)},
 	}
-	// Reenter.Obstacle, if set, is a reason why no stored record can continue after this edit.
-	// TakesInFlight is false then. The walk only checks that no record waits in the state, and
-	// Redirect deals with those in flight.
+	// Reenter.Obstacle, if set, is a reason why no record of the stream can continue after this edit,
+	// such as a column that they lack. It is never set together with WithTable, so a backfill
+	// provides the table. TakesInFlight is false then. The walk only checks that no record waits in
+	// the state, and Redirect deals with those in flight.
 	if err := walk(t.From, e.addEntry); err != nil || !e.TakesInFlight() {
 		return 0, err
 	}
@@ -193,9 +196,11 @@ func (e *reentering) addRecord(r record.Record, age []byte) error {
 // value. The place of a row identifies it in the stored lookup: it has the key under which the row
 // was stored, and the row's own key.
 func (e *reentering) addRow(r record.Record, age []byte) error {
-	// A lookup whose stream is not Scattered has kept the order of that stream by sending the whole
-	// table to each of its lanes (join/lanes.go). The row must enter only once, so place is nil for
-	// the copies beyond the first lane, as it is after an error.
+	// A lookup whose stream is not Scattered has routed each record of the stream by its own key to
+	// one of a few fixed join keys, the lanes (join/lanes.go). Any lane may need any row, so each got
+	// a copy of every change of the table. The second argument of UnwrapRow says that the lookup had
+	// lanes. The row must enter only once, so place is then nil for the copies beyond the first lane.
+	// It is also nil after an error.
 	place, err := e.Join.UnwrapRow(&r, !e.Scattered)
 	if place == nil {
 		return err
