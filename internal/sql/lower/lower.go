@@ -70,7 +70,16 @@ type Local struct {
 	Empty map[*relation.Group]bool
 }
 
-// Pipeline is a lowered script.
+// Pipeline is a lowered script. The one that Job returns is the written form, which holds the other
+// forms of the job. This package only offers them. topology.GraphFor picks the one that runs, from
+// the plan in the job's checkpoint, in three steps. Each step picks among the forms of the result of
+// the step before, or keeps that result:
+//
+//  1. InMillis, if the job's state has timestamps in milliseconds only. A new job never takes it.
+//  2. The form in Reordered that keeps most of the stored state, unless the written order keeps as
+//     much. The Preferred one wins a tie, and so is the choice of a new job.
+//  3. InKeyOrder, unless it is Declined. A job that has stored its lookups in the other form stays
+//     with that, unless InKeyOrder is Preferred.
 type Pipeline struct {
 	Document
 	// Lines has the line in the script of each source, operator and sink, by name.
@@ -84,8 +93,7 @@ type Pipeline struct {
 	// LookupsToOrder names the lookups that would reorder the records of a key declared with
 	// 'key.fields', although a result depends on that order; see key_order.go.
 	LookupsToOrder []string
-	// InKeyOrder is the same job with Options.InKeyOrder, or nil. If its Preferred is true, even a
-	// running job switches to it.
+	// InKeyOrder is the same job with Options.InKeyOrder, or nil.
 	InKeyOrder *Pipeline
 	// Declined is true in an InKeyOrder form of a script that accepts the order of arrival. The
 	// form then exists only for a rolling restart: an instance runs it only while its coordinator
@@ -107,9 +115,14 @@ type Pipeline struct {
 	// script's; see reordered.go. A form precedes those that reorder the same joins and more. The
 	// forms with Options.DimensionsFirst come last.
 	Reordered []*Pipeline
-	// Preferred is true in the form that a new job takes. MovesOn is true in a form that reorders a
-	// join written with ON, and not only joins written with commas. A job that runs the written
-	// order never switches to such a form.
+	// Preferred has two meanings. Among the forms in Reordered, it marks the order for a new job,
+	// which the compiler may still decline, as when the optimizer is off. In an InKeyOrder form, it
+	// means that the script sets 'weir.order' = 'key', so that even a running job switches to it.
+	//
+	// MovesOn ("moves an ON") is true in a form of Reordered that reorders a join written with ON.
+	// Weir itself reorders only joins written with commas or CROSS JOIN. The form exists so that a
+	// job which has started reordered keeps its state if the user rewrites those joins with ON. A
+	// new job, or one that runs the written order, never takes it.
 	Preferred, MovesOn bool
 	// HasMovableJoins is true if Options.DimensionsFirst has an effect. With that option, FactJoins
 	// names the last operator of each series of joins that it has changed; see dimensions.go.
@@ -216,8 +229,10 @@ func Lower(o Options, report *syntax.Report) *Pipeline {
 	}
 	l.root.sub("optimizer").set("sql_rules", rules)
 	l.sources, l.operators, l.sinks = l.root.sub("sources"), l.root.sub("operators"), l.root.sub("sinks")
-	// A table with the connector pipeline (isOfPipeline) gets no sink. It stands for a stream of
-	// the pipeline file, and the second loop writes it.
+	// A user's YAML file can embed the script under the key sql, beside its own sources, operators
+	// and sinks. A table with 'connector' = 'pipeline' (isOfPipeline) is a stream that the script
+	// shares with that file. It gets no sink. For the rows that the script inserts into it, the
+	// second loop writes an operator, which the file's operators and sinks can read.
 	for _, out := range o.Outputs {
 		if !isOfPipeline(out.Target) {
 			l.output(out)

@@ -41,13 +41,30 @@
 //
 // The fixtures have it from the next recording on. If older releases cannot run it, start a new
 // script and list that in release.scripts. TestSQLJobsCoverTheLowering fails if the newest release
-// can write a step or a key that no script has.
+// has a statement in internal/sql/lower that no script reaches, and that writes a source, an
+// operator, a sink or one of their YAML keys. testdata/lowering/unreachable.txt has the exceptions.
 //
 // # Adding a kind of state
 //
-// A new kind of state fails TestStateOfEveryVerbContinues, because no release can write it. Give it
-// a golden file, and name that file as the reason in testdata/accepted.txt. After the next release,
-// add a file of operators like testdata/verbs_third.yaml to release.operators, and record that
-// release's verbs again. Other stored data needs a function record* and a line in
-// TestRecordFixtures.
+// A verb is what an operator does, such as aggregate or join. TestStateOfEveryVerbContinues has a
+// release run testdata/verbs.yaml, which must store every kind of state that the working tree has.
+// A new kind fails that test, because no release can write it.
+//
+// Until one can, cover it with a golden file in tests/offline/oracle/testdata. That JSON file holds
+// a pipeline, its input, a checkpoint from the middle of the input, and the results that must
+// follow. TestStoredStateContinues in that package restores it. Add an operator with the new state
+// to storedPipeline and storedSinks there, add the new file to the test's list, and write it:
+//
+//	WEIR_WRITE_STATE=testdata/FILE make t P=./tests/offline/oracle RUN=StoredStateContinues
+//
+// Then copy the finding of the failed test to testdata/accepted.txt here, and name the golden file
+// as its reason.
+//
+// After the next release, add a file of operators like testdata/verbs_third.yaml to
+// release.operators, which adds them to verbs.yaml. Then record that release's fixtures of this job
+// again:
+//
+//	RELEASE=COMMIT make t P=./tests/released/compat RUN=TestRecordFixtures/verbs TAGS=integration
+//
+// Other stored data needs a function record* and a line in TestRecordFixtures.
 package compat

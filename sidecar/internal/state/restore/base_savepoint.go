@@ -38,17 +38,26 @@ type savepointFlag struct {
 // savepointOrCheckpoint restores the savepoint of --from-savepoint, or continues from the last
 // checkpoint m if the flag is left from an earlier start. m is nil for a new job.
 //
-// Each checkpoint records in m.Savepoint which savepoint the job was restored from, and with which
-// --replay. The flag is a leftover if it names that savepoint, and --replay has no new value. It is
-// also one if the job was rolled back since, or if another savepoint has taken the name and
-// restoring it would repeat results.
+// Each checkpoint records in m.Savepoint the job's origin: the name and digest of the savepoint that
+// it was restored from, and the --replay of that restore (Replayed). The first matching row decides:
+//
+//	the flag names                     further condition                   result
+//	the origin, by its digest          --replay is absent or is Replayed   checkpoint
+//	the origin's name, now deleted     --replay is absent or is Replayed   checkpoint
+//	the origin's name                  --replay, or 0, is below Replayed   checkpoint, with a warning
+//	a savepoint that cannot be opened                                      error
+//	any savepoint                      new job, or no results since it     savepoint
+//	any savepoint                      --replay is the last checkpoint     savepoint
+//	the origin's name, recreated       --replay is absent                  checkpoint, with a warning
+//	any savepoint                                                          error that offers --replay
 func (f savepointFlag) savepointOrCheckpoint(
 	ctx context.Context, m *checkpoint.Manifest, manifest record.Blob,
 ) (*draft, error) {
 	r := f.settings.Restore
 	saved, err := ops.OpenSavepoint(ctx, *f.settings, f.catalog, r.Savepoint)
-	// The job was restored from some savepoint before. Check whether the flag names that one,
-	// unless a new --replay names the last checkpoint, which is a valid instruction to restore.
+	// The job was restored from some savepoint before. Check whether the flag names that one. The
+	// test in parentheses skips this for a new --replay that names the last checkpoint. It changes
+	// no result, because the variable again excludes every new --replay.
 	if m != nil && m.Savepoint != nil && (r.Replay != m.Checkpoint || r.Replay == m.Savepoint.Replayed) {
 		// A job that has claimed its savepoint deletes it, so only the name is left to compare.
 		claimed := err != nil && errors.Is(err, checkpoint.ErrNotFound) && m.Savepoint.Name == r.Savepoint
@@ -86,13 +95,18 @@ func (f savepointFlag) savepointOrCheckpoint(
 // flagsPrecedeRollback reports whether the job was rolled back after it had obeyed the current
 // --from-savepoint. A rollback copies the value of that flag to m.Savepoint.Name, and sets
 // m.Savepoint.Replayed to a later checkpoint than the one in --replay.
+//
+// The origin does not tell a rollback from a restore with --replay=N. So the result is also true
+// after such a restore, once --replay is removed or is below N. With --replay removed, the caller
+// gets here only if the savepoint was recreated, or cannot be opened although it may exist. The job
+// then continues from its checkpoint, and the warning names a rollback that did not happen.
 func (f savepointFlag) flagsPrecedeRollback(m *checkpoint.Manifest) bool {
 	r := f.settings.Restore
 	return m != nil && m.Savepoint != nil && m.Savepoint.Name == r.Savepoint && r.Replay < m.Savepoint.Replayed
 }
 
 // replaceLostCheckpoint restores the configured savepoint if the store lacks the last checkpoint,
-// for example after a move to another store. The savepoint must have been taken from that
+// for example after a switch to another store. The savepoint must have been taken from that
 // checkpoint, or --replay must allow the later results to be written again. Otherwise it returns
 // err, which describes the loss.
 func (f savepointFlag) replaceLostCheckpoint(ctx context.Context, last *txsink.Witness, err error) (*draft, error) {
@@ -121,8 +135,9 @@ func (f savepointFlag) replaceLostCheckpoint(ctx context.Context, last *txsink.W
 	return f.useSavepoint(ctx, saved, base, nil)
 }
 
-// refuseDoubtfulMoves refuses a --seek that the lost checkpoints may have applied already. lost is
-// the missing manifest.
+// refuseDoubtfulMoves refuses a move that the lost checkpoints may have applied already. A move is
+// a --seek that replaces the positions of a source, that is, any kind but skip. lost is the missing
+// manifest.
 func (f savepointFlag) refuseDoubtfulMoves(saved *checkpoint.Saved, lost record.Blob) error {
 	if saved.Manifest == lost.Digest {
 		return nil
@@ -191,7 +206,8 @@ func (f savepointFlag) useSavepoint(
 ) (*draft, error) {
 	r, layout := f.settings.Restore, f.load.layout
 	// Refuse a savepoint that was taken against another Kafka cluster, unless the settings accept
-	// that. This check names all options that such a move needs in one error.
+	// that. "Move" in offerMoveFrom means that change of clusters, and not a --seek. Its error names
+	// all options that the change needs.
 	if err := f.load.mirrors(layout).offerMoveFrom(ctx, saved.Savepoint, f.ledger, f.load.seeks); err != nil {
 		return nil, err
 	}

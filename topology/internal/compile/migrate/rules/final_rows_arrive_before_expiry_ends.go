@@ -12,8 +12,16 @@ import (
 // When a key expires, its operator tells its table to forget the row, and to leave it in the sink.
 // After an edit removes the TTL, the table no longer knows that message. If one is still waiting or
 // in flight, it would delete a valid row from the sink. So the rule makes the restore fail if any
-// record waits in the table. For a top with several rows per key (RanksSeveral), it also refuses
-// the edit if the checkpoint has any in-flight records.
+// record waits in the table.
+//
+// A top with several rows per key (RanksSeveral) gives each row a key of its own, so its results
+// cross a channel to the subtasks of its table. An unaligned barrier can overtake them there. For
+// such a top, the rule also refuses the edit if the checkpoint has any in-flight records. An
+// aggregate or a top with one row per key keeps its keys, so its table runs in the same chain, with
+// no channel between them.
+//
+// The rule does not cover one case. Under backpressure, a table can put the rest of a batch into
+// the replay queue of its chain (task/parts.go), which a checkpoint also stores as in-flight records.
 //
 // ../../doc.go defines "top".
 
