@@ -14,16 +14,10 @@ import (
 // in flight, it would delete a valid row from the sink. So the rule makes the restore fail if any
 // record waits in the table.
 //
-// A top with several rows per key (RanksSeveral) gives each row a key of its own, so its results
-// cross a channel to the subtasks of its table. An unaligned barrier can overtake them there. For
-// such a top, the rule also refuses the edit if the checkpoint has any in-flight records. An
-// aggregate or a top with one row per key keeps its keys, so its table runs in the same chain, with
-// no channel between them.
-//
-// The rule does not cover one case. Under backpressure, a table can put the rest of a batch into
-// the replay queue of its chain (task/parts.go), which a checkpoint also stores as in-flight records.
-//
-// ../../doc.go defines "top".
+// The rule also refuses the edit if the checkpoint has any in-flight records. Such a message can be
+// in flight even if no channel lies between the operator and its table. Under backpressure, the
+// table puts the rest of a batch into the replay queue of its chain (task/parts.go), and an
+// unaligned checkpoint stores that queue as in-flight records.
 
 // FinalRowsArriveBeforeExpiryEnds applies to the table of an operator that loses its TTL. That
 // table would mistake a restored message to forget a row for a tombstone. Final is true for a
@@ -34,7 +28,7 @@ func (OnInputs) FinalRowsArriveBeforeExpiryEnds(p diff.Pair, t *decision.Transit
 	if !p.EndsFinalRows() || !inspect.StageStateOf(p.Was).Final {
 		return ""
 	}
-	if p.Before.InFlight && inspect.RanksSeveral(p.Before, p.Was.Name) {
+	if p.Before.InFlight {
 		return "final rows may be in flight to it; " + decision.NeedsStop
 	}
 	// Records with an Obstacle are not inherited: the restore fails if any waits in the table. If
