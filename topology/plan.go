@@ -80,7 +80,7 @@ type Output = physical.Output
 // Refusal says what becomes of the results of one chain that an output's topic does not take.
 type Refusal = physical.Refusal
 
-// SpareKeySide, in record.Record.Side, marks a result that should be written without its key. The
+// SpareKeySide is the record.Record.Side of a result that should be written without its key. The
 // writer drops the key, unless the topic is compacted and so refuses records without one.
 const SpareKeySide = physical.SpareKeySide
 

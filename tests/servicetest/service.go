@@ -72,7 +72,7 @@ type Rejection struct {
 // ErrBug makes the rejection of an event an unexpected one.
 var ErrBug = errors.New("bug in the handler")
 
-// ErrRetryKey, as the result of Service.Func, asks Weir to send the event again later. The
+// ErrRetryKey is the result of Service.Func that asks Weir to send the event again later. The
 // remaining events of the same key in the call are not processed.
 var ErrRetryKey = errors.New("the key is locked")
 

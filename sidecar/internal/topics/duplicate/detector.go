@@ -37,7 +37,7 @@ type Detector struct {
 // NewDetector returns a Detector that has not checked yet.
 func NewDetector(o Options) *Detector { return &Detector{opts: o} }
 
-// SetAlone(true) makes CheckTransactions and CheckStore skip their watch for another instance. That
+// SetAlone with true makes CheckTransactions and CheckStore skip their watch for another instance. That
 // is safe if this instance has just ended its attempt on purpose, as for a rebalance.
 // SetAlone(false) turns the watch on again.
 func (d *Detector) SetAlone(alone bool) { d.alone = alone }
