@@ -138,12 +138,17 @@ func (l *logins) forgetOld() {
 	maps.DeleteFunc(l.mu.byBroker, func(_ string, r *refusals) bool { return time.Since(r.last) > refusalMemory })
 }
 
-// awaitTurn delays a new connection to a broker that has just refused a login.
+// awaitTurn delays a new connection to a broker that has just refused a login. The delay does not
+// grow before the first accepted login. The process has only loginPatience for that login, and with
+// a few tries it could lose each time against the other clients of a busy broker.
 func (l *logins) awaitTurn(ctx context.Context, addr string) error {
 	var wait time.Duration
 	l.mu.Lock()
 	if r := l.mu.byBroker[addr]; r != nil {
-		delay := min(max(r.last.Sub(r.began)/2, minLoginDelay), maxLoginDelay)
+		delay := minLoginDelay
+		if l.mu.accepted {
+			delay = min(max(r.last.Sub(r.began)/2, minLoginDelay), maxLoginDelay)
+		}
 		wait = time.Until(r.last.Add(backoff.Spread(delay)))
 	}
 	l.mu.Unlock()

@@ -47,6 +47,25 @@ func TestAFirstStartOutlastsAShortRefusal(t *testing.T) {
 	})
 }
 
+// A broker that limits the rate of logins accepts one only now and then, while other clients compete.
+func TestAFirstStartUsesAShortChanceToLogIn(t *testing.T) {
+	for chance := 2 * time.Second; chance < 2800*time.Millisecond; chance += 200 * time.Millisecond {
+		virtual.Test(t, func(t *testing.T) {
+			s := newService(t, provider.Rules{Refusal: provider.TooManyConnects})
+			s.send(4, 1)
+			job := s.run()
+			time.Sleep(chance)
+			s.Refuse("")
+			time.Sleep(200 * time.Millisecond)
+
+			s.Refuse(provider.TooManyConnects)
+			time.Sleep(2 * time.Second)
+			s.Refuse("")
+			s.awaitCopies(job, 20*time.Second)
+		})
+	}
+}
+
 // The refusals last longer than a transaction may, so the job also has to recover meanwhile.
 func TestAJobOutlastsRefusedLogins(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
