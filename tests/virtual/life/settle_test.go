@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/weirstream/weir/tests/internal/provider"
 )
 
 // output is the topic of a query, with its reference.
@@ -34,7 +36,7 @@ func (l *life) settle() {
 	for _, name := range l.script.names() {
 		o := l.outputs[name]
 		p := l.periodFrom(l.settled, l.script.limits[name])
-		p.live = !l.disturbed
+		p.live, p.refusals = !l.disturbed, l.broker.gate.Refusals(provider.TooManyConnects)
 		o.expect(p, o.reference)
 		l.awaitOutput(name, p.watermark())
 		if o.delivered {
