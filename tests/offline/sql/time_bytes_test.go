@@ -2,6 +2,7 @@ package sql
 
 import (
 	"bytes"
+	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -110,7 +111,14 @@ func TestBinaryHeadersAndRawValuesAreCopiedExactly(t *testing.T) {
 	}
 }
 
-func TestAHeaderThatLooksInternalIsNotDroppedSilently(t *testing.T) {
+func TestAHeaderThatLooksInternalIsRefusedUnlessItIsEncoded(t *testing.T) {
+	value := []byte(record.InternalPrefix + "x")
+	want := []record.Header{{Key: []byte("copy"), Value: base64.StdEncoding.AppendEncode(nil, value)}}
+	encode := strings.NewReplacer(
+		"'copy', b", "'copy', CAST(TO_BASE64(b) AS BYTES)",
+		"copy: value", "copy: toBase64(value)",
+	)
+
 	for name, text := range map[string]string{
 		"job.sql": `SET pipeline.name=j;
 			CREATE TABLE i (b BYTES) WITH ('connector' = 'kafka', 'topic' = 'in', 'format' = 'raw');
@@ -122,11 +130,17 @@ func TestAHeaderThatLooksInternalIsNotDroppedSilently(t *testing.T) {
 	} {
 		job, err := offline.Start(load(t, name, text))
 		must(t, err)
-		_, err = job.Append("in", record.Record{Value: []byte(record.InternalPrefix + "x")})
+		_, err = job.Append("in", record.Record{Value: value})
 		must(t, err)
 
-		if err := job.Commit(t.Context()); err == nil || !strings.Contains(err.Error(), "Weir reserves") {
+		if err := job.Commit(t.Context()); err == nil || !strings.Contains(err.Error(), "encode it, for example as base64") {
 			t.Errorf("%s: the error is %v, and the output is %v", name, err, job.Output("out"))
+		}
+
+		must(t, job.Restart(load(t, name, encode.Replace(text))))
+		must(t, job.Commit(t.Context()))
+		if out := job.Output("out"); len(out) != 1 || !reflect.DeepEqual(out[0].Headers, want) {
+			t.Errorf("%s: with base64, the output is %v", name, out)
 		}
 		job.Close()
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/connect/schemas"
 	"github.com/weirstream/weir/topology/internal/runtime/eventtime"
+	"github.com/weirstream/weir/topology/internal/runtime/userheader"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -195,8 +196,8 @@ func (s *Setter) setHeaders(b *record.Batch, r *record.Record) ([]record.Header,
 		if err == nil {
 			s.buf, err = v.AppendText(s.buf[:0])
 		}
-		if err == nil && (record.Header{Value: s.buf}).Internal() {
-			err = errReservedValue
+		if err == nil {
+			err = userheader.CheckValue(s.buf)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("header %s: %w", h.name, err)

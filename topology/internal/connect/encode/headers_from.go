@@ -10,15 +10,12 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema/logical"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/runtime/userheader"
 	"github.com/weirstream/weir/topology/row"
 )
 
 // maxHeadersFrom limits the members of the object of headers_from.
 const maxHeadersFrom = 1000
-
-// errReservedValue refuses a header that would count as internal (record.Header.Internal), because
-// such a header is removed before its record is written.
-var errReservedValue = errors.New("the value begins with bytes that Weir reserves; encode it, for example as base64")
 
 // spreadHeaders returns headers with a header for each member of the object that headers_from
 // gives. A member replaces the headers of its name, and null removes them. A string gives its text
@@ -54,8 +51,8 @@ func (s *Setter) spreadHeaders(b *record.Batch, headers []record.Header) ([]reco
 			member = v.Text()
 		}
 		h.Value = format.Copy(b, member)
-		if h.Internal() {
-			return fmt.Errorf("header %.64q: %w", name, errReservedValue)
+		if err := userheader.CheckValue(h.Value); err != nil {
+			return fmt.Errorf("header %.64q: %w", name, err)
 		}
 		headers = append(headers, h)
 		return err

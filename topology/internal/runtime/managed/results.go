@@ -2,13 +2,13 @@ package managed
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/userheader"
 	"github.com/weirstream/weir/topology/invoke"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -29,11 +29,6 @@ func (b Branches) side(name string) (uint8, bool) {
 	return uint8(i + 1), i >= 0
 }
 
-// errReservedHeader refuses a header that would count as internal (record.Header.Internal), because
-// such a header is removed before its record is written.
-var errReservedHeader = errors.New("the value of a result's header begins with bytes that Weir reserves; " +
-	"encode it, for example as base64")
-
 // Check returns an error if the results of an invocation exceed a limit, name an unknown branch, or
 // have a reserved header.
 func (b Branches) Check(results []invoke.Result) error {
@@ -43,11 +38,11 @@ func (b Branches) Check(results []invoke.Result) error {
 		if _, ok := b.side(r.To); !ok {
 			return fmt.Errorf("a result goes to the branch %.80q, which the operator does not list in branches", r.To)
 		}
-		if slices.ContainsFunc(r.Headers, record.Header.Internal) {
-			return errReservedHeader
-		}
 		size += len(r.Key) + len(r.Value)
 		for _, h := range r.Headers {
+			if err := userheader.CheckValue(h.Value); err != nil {
+				return fmt.Errorf("header %.64q of a result: %w", h.Key, err)
+			}
 			size += len(h.Key) + len(h.Value)
 		}
 	}
