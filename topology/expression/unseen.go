@@ -139,6 +139,12 @@ func (s *Scope) UnseenFields() []UnseenField {
 	return slices.Concat(unseen, s.unseenPaths(), s.unseenMembers())
 }
 
+// keepBothNames is the advice for a field that no record has had, if the job also uses a similar
+// name that the records have. After a producer has renamed a field, a correct job reads, drops or
+// masks both names, because a rebuild meets the old name again in the older records.
+const keepBothNames = "if the field was renamed, keep both names for the older records, " +
+	"and otherwise check its spelling"
+
 // advice returns the likely reason why no record has had the field name. members are the names in a
 // record that lacked it, and isRead reports whether the job reads one of those too.
 func advice(name string, members []string, isRead func(member string) bool) string {
@@ -152,10 +158,7 @@ func advice(name string, members []string, isRead func(member string) bool) stri
 	case match == "":
 		return "it reads as null, check its spelling and whether it is nested in another field"
 	case isRead(match):
-		// After a producer has renamed a field, a correct job reads both names. Without the old name,
-		// a rebuild would leave out the values of the older records.
-		return fmt.Sprintf("it reads as null, and the job also reads %q; "+
-			"if the field was renamed, keep both names for the older records, and otherwise check its spelling", match)
+		return fmt.Sprintf("it reads as null, and the job also reads %q; %s", match, keepBothNames)
 	default:
 		return fmt.Sprintf("it reads as null, did you mean %q?", match)
 	}

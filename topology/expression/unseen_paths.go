@@ -125,14 +125,11 @@ func (s *Scope) unseenPaths() (unseen []UnseenField) {
 	return unseen
 }
 
-// suggestPath returns the advice for a path that no record has had, if meant resembles it. After a
-// producer has renamed a field, a correct job drops or masks both names. Without the old name, a
-// rebuild would let that field of the older records pass.
+// suggestPath returns the advice for a path that no record has had, if meant resembles it.
 func (s *Scope) suggestPath(meant []string) string {
 	name := strings.Join(meant, ".")
 	if slices.ContainsFunc(s.watched.paths, func(w *watchedPath) bool { return slices.Equal(w.path, meant) }) {
-		return fmt.Sprintf("and the operator also names %q; "+
-			"if the field was renamed, keep both names for the older records, and otherwise check its spelling", name)
+		return fmt.Sprintf("and the operator also names %q; %s", name, keepBothNames)
 	}
 	return fmt.Sprintf("did you mean %q?", name)
 }
