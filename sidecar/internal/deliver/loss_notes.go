@@ -51,19 +51,19 @@ func (r *reader) loadHistories(ctx context.Context) error {
 	ctx, cancel := r.starting(ctx)
 	defer cancel()
 
-	texts, err := mutablenotes.Of(r.catalog, lossNotes).Texts(ctx)
+	notes, err := mutablenotes.Of(r.catalog, lossNotes).All(ctx)
 	if err != nil {
 		return err
 	}
 
 	stored := map[int32]history{}
-	for _, text := range texts {
+	for _, note := range notes {
 		var n lossNote
-		switch err := json.Unmarshal([]byte(text), &n); {
+		switch err := json.Unmarshal([]byte(note.Text), &n); {
 		case n.Version > lossNoteVersion:
-			return fmt.Errorf("notes/losses in the checkpoint store has the version %d; upgrade Weir", n.Version)
+			return fmt.Errorf("%s in the checkpoint store has the version %d; upgrade Weir", note.Dir, n.Version)
 		case err != nil:
-			return fmt.Errorf("notes/losses in the checkpoint store is damaged; remove it: %w", err)
+			return fmt.Errorf("%s in the checkpoint store is damaged; remove it: %w", note.Dir, err)
 		// r.Key is the configuration key that selects the destination, not the key of a record.
 		case n.Destination == r.Key && n.Topic == r.sink.Topic:
 			stored[n.Partition] = n.history

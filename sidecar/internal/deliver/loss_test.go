@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -58,12 +59,14 @@ func upsertingAt(offset cursorAt) target {
 type lossJob struct {
 	t           *testing.T
 	kafka       *kafkatest.FakeCluster
+	dir         string // of the checkpoint store
 	catalog     *checkpoint.Catalog
 	partitioner string
 }
 
 func newLossJob(t *testing.T, f *kafkatest.FakeCluster) *lossJob {
-	store, err := checkpoint.NewDir(t.TempDir())
+	dir := t.TempDir()
+	store, err := checkpoint.NewDir(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -71,7 +74,7 @@ func newLossJob(t *testing.T, f *kafkatest.FakeCluster) *lossJob {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &lossJob{t, f, catalog, "murmur2"}
+	return &lossJob{t, f, dir, catalog, "murmur2"}
 }
 
 // wantReport runs the first attempt of a new job.
@@ -254,6 +257,24 @@ func TestAFillFromATopicThatHasGainedPartitions(t *testing.T) {
 		j := newLossJob(t, f)
 		j.partitioner = c.partitioner
 		j.wantReport(upsertingAt(0), c.want)
+	}
+}
+
+func TestDeliveryContinuesOnceTheNamedLossNotesAreRemoved(t *testing.T) {
+	t.Parallel()
+	f := topicWith(t, "a b c", 0)
+	for _, kind := range []string{"losses", "losses-backup"} {
+		j := newLossJob(t, f)
+		if err := j.catalog.Notes(kind).Create(t.Context(), "postgres out 0", `{"version":1,"dest`); err != nil {
+			t.Fatal(err)
+		}
+		named := "notes/" + kind
+		j.wantReport(upsertingAt(0), named+" in the checkpoint store is damaged; remove it")
+
+		if err := os.RemoveAll(filepath.Join(j.dir, "j", named)); err != nil {
+			t.Fatal(err)
+		}
+		j.wantReport(upsertingAt(0), "")
 	}
 }
 

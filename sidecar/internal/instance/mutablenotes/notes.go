@@ -25,11 +25,21 @@ const backupSuffix = "-backup"
 
 // Notes holds the notes of one kind. An interrupted change leaves a key with its old text or with
 // its new one, provided that only one process changes that key at a time.
-type Notes struct{ current, backup checkpoint.Notes }
+type Notes struct {
+	kind            string
+	current, backup checkpoint.Notes
+}
+
+// Note is a stored text.
+type Note struct {
+	// Dir is the directory that holds the text, relative to that of the job. It is for messages.
+	Dir  string
+	Text string
+}
 
 // Of returns a job's notes of one kind.
 func Of(c *checkpoint.Catalog, kind string) Notes {
-	return Notes{current: c.Notes(kind), backup: c.Notes(kind + backupSuffix)}
+	return Notes{kind: kind, current: c.Notes(kind), backup: c.Notes(kind + backupSuffix)}
 }
 
 // Get returns the text of a key, or "".
@@ -41,9 +51,9 @@ func (n Notes) Get(ctx context.Context, key string) (string, error) {
 	return n.backup.Get(ctx, key)
 }
 
-// Texts returns the texts of all keys. After an interrupted change, a key can appear twice. The
-// later of its two texts is then the valid one.
-func (n Notes) Texts(ctx context.Context) ([]string, error) {
+// All returns the notes of all keys. After an interrupted change, a key can appear twice. The later
+// of its two notes is then the valid one.
+func (n Notes) All(ctx context.Context) (all []Note, _ error) {
 	backups, err := n.backup.Texts(ctx)
 	if err != nil {
 		return nil, err
@@ -52,7 +62,14 @@ func (n Notes) Texts(ctx context.Context) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	return append(backups, texts...), nil
+
+	for _, text := range backups {
+		all = append(all, Note{Dir: "notes/" + n.kind + backupSuffix, Text: text})
+	}
+	for _, text := range texts {
+		all = append(all, Note{Dir: "notes/" + n.kind, Text: text})
+	}
+	return all, nil
 }
 
 // Replace stores a text that is not empty, in place of any earlier text of the key.

@@ -75,11 +75,11 @@ func TestAKilledChangeLeavesTheOldTextOrTheNewOne(t *testing.T) {
 			}
 
 			listed := map[string]string{}
-			for _, text := range must(notes.Texts(ctx)) {
-				listed[text[:1]] = text
+			for _, note := range must(notes.All(ctx)) {
+				listed[note.Text[:1]] = note.Text
 			}
 			if !maps.Equal(listed, model) {
-				rt.Fatalf("Texts gives %v, want %v", listed, model)
+				rt.Fatalf("All gives %v, want %v", listed, model)
 			}
 		}
 	})

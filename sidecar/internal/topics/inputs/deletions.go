@@ -112,9 +112,9 @@ func (all Deletions) Remove(ctx context.Context, source string) error {
 
 // KeepOnly removes each Deletion whose Source is not in sources.
 func (all Deletions) KeepOnly(ctx context.Context, sources []string) error {
-	texts, err := all.notes.Texts(ctx)
-	for _, text := range texts {
-		if d := parseDeletion(text); err == nil && d != nil && !slices.Contains(sources, d.Source) {
+	notes, err := all.notes.All(ctx)
+	for _, note := range notes {
+		if d := parseDeletion(note.Text); err == nil && d != nil && !slices.Contains(sources, d.Source) {
 			err = all.Remove(ctx, d.Source)
 		}
 	}
