@@ -151,6 +151,34 @@ func TestReplayHoldsOnce(t *testing.T) {
 	})
 }
 
+func TestALeftoverFlagAfterAReplayReportsNoRollback(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.FS)
+		b.process(100)
+		saved := b.savepoint("s")
+		b.process(20)
+		b.settings.Restore.Savepoint = "s"
+		b.start()
+		var newer *sidecar.NewerResultsError
+		b.fails(&newer)
+		b.settings.Restore.Replay = newer.Committed
+		b.processRepeating(20, 20)
+
+		b.settings.Restore.Replay = 0
+		if err := saved.Delete(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		b.savepoint("s")
+		log := b.captureLog()
+		for range 2 { // the second start has results since the new savepoint
+			b.processRepeating(20, 20)
+		}
+		if got := log.String(); strings.Contains(got, "rolled back") || !strings.Contains(got, "from an earlier replay") {
+			t.Error("the log must name the replay as a cause of ignoring the flag, and must not claim a rollback")
+		}
+	})
+}
+
 // TestASavepointBringsAJobToAnotherStore, without a word if it is the last checkpoint. What was
 // committed since is written again, if that is accepted.
 func TestASavepointBringsAJobToAnotherStore(t *testing.T) {

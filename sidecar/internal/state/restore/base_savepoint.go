@@ -66,8 +66,8 @@ func (f savepointFlag) savepointOrCheckpoint(
 			return f.useCheckpointAfterSavepoint(ctx, m, manifest, saved)
 		}
 	}
-	if f.flagsPrecedeRollback(m) {
-		f.settings.Logger.Warn("ignoring --from-savepoint, because the job was rolled back since; "+
+	if f.isLeftFromReplay(m) {
+		f.settings.Logger.Warn("ignoring --from-savepoint, because it is left from an earlier replay or rollback; "+
 			"continuing from the last checkpoint",
 			"savepoint", r.Savepoint, "checkpoint", m.Checkpoint)
 		return f.load.checkpoint(ctx, m, manifest)
@@ -92,15 +92,12 @@ func (f savepointFlag) savepointOrCheckpoint(
 	return f.useSavepoint(ctx, saved, baseAfter(m, manifest), m)
 }
 
-// flagsPrecedeRollback reports whether the job was rolled back after it had obeyed the current
-// --from-savepoint. A rollback copies the value of that flag to m.Savepoint.Name, and sets
-// m.Savepoint.Replayed to a later checkpoint than the one in --replay.
-//
-// The origin does not tell a rollback from a restore with --replay=N. So the result is also true
-// after such a restore, once --replay is removed or is below N. With --replay removed, the caller
-// gets here only if the savepoint was recreated, or cannot be opened although it may exist. The job
-// then continues from its checkpoint, and the warning names a rollback that did not happen.
-func (f savepointFlag) flagsPrecedeRollback(m *checkpoint.Manifest) bool {
+// isLeftFromReplay reports whether the job already had the current --from-savepoint when it last
+// went back to a savepoint, and --replay is absent or older than that. The job can have gone back
+// in two ways, which its origin does not tell apart. A restore with --replay=N stores the flag in
+// m.Savepoint.Name, and N in m.Savepoint.Replayed. A rollback copies the flag there too, and sets
+// Replayed to the checkpoint that it leaves.
+func (f savepointFlag) isLeftFromReplay(m *checkpoint.Manifest) bool {
 	r := f.settings.Restore
 	return m != nil && m.Savepoint != nil && m.Savepoint.Name == r.Savepoint && r.Replay < m.Savepoint.Replayed
 }
