@@ -190,6 +190,31 @@ func TestFlow(t *testing.T) {
 	}
 }
 
+// A semi join of two streams stores rows, although its result is a stream.
+func TestTheRisksOfAJoinedStreamDoNotCallItATable(t *testing.T) {
+	const script = `SET 'pipeline.name' = 'j';
+CREATE TABLE orders (id INT) WITH ('connector' = 'kafka', 'topic' = 'in', 'format' = 'json');
+CREATE TABLE payments (id INT) WITH ('connector' = 'kafka', 'topic' = 'payments', 'format' = 'json');
+CREATE TABLE paid (id INT) WITH ('connector' = 'kafka', 'topic' = 'out', 'format' = 'json');
+INSERT INTO paid SELECT id FROM orders WHERE id IN (SELECT id FROM payments);`
+	loaded, err := config.Parse("job.sql", []byte(script), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	f, err := newFlow(loaded.Graph)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	var k kind
+	k.dropper, k.dropperIsTable = f.dropper("in", loaded.Graph.Sinks[0].Name)
+	for _, reason := range []string{k.risks()[0].Reason, (&run{flow: f}).overwrites(t.Context(), "in")} {
+		if !strings.HasPrefix(reason, "the JOIN payments of paid") || strings.Contains(reason, "table") {
+			t.Errorf("the reason is %q", reason)
+		}
+	}
+}
+
 func TestDropper(t *testing.T) {
 	for _, c := range []struct{ name, source, operators, sinks, failed, want string }{
 		{"behind deduplicate", "", dedupA + mapAfterA, sinkB, "b", "a"},

@@ -92,7 +92,7 @@ func (k *kind) risks() []Risk {
 	}
 	if k.dropperIsTable {
 		return []Risk{{Name: Dropped,
-			Reason: k.dropper + " is a table that has seen the record; it drops the record if the row is unchanged, " +
+			Reason: k.dropper + " has seen the record and stores rows; it drops the record if the row is unchanged, " +
 				"and otherwise the old row can replace the newer one; to correct the results, run weir rebuild instead"}}
 	}
 	return []Risk{{Name: Dropped,
@@ -156,7 +156,7 @@ func (r *run) risksOfTopic(ctx context.Context, topic string) (risks []Risk) {
 func (r *run) overwrites(ctx context.Context, input string) (reason string) {
 	const older = "so an old record can replace a newer one with the same key"
 	if table := r.flow.table(input); table != "" {
-		return table + " is a table, " + older
+		return table + " keeps the last row of each key, " + older
 	}
 	for _, topic := range append([]string{input}, r.flow.outputs(input)...) {
 		policy := r.settings(ctx, topic)[cleanupPolicy]
