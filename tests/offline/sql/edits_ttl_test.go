@@ -102,6 +102,46 @@ func TestAnEditUnderATTLReachesAllLiveKeys(t *testing.T) {
 	}
 }
 
+func TestAGracefulStopLetsFinalRowsLoseTheirTTL(t *testing.T) {
+	edits := editsUnderATTL()
+	for _, name := range []string{"group", "last", "greatest"} {
+		t.Run(name, func(t *testing.T) {
+			scripts := edits[name+" with a filter loses its TTL"]
+			b := newBank(t, 1)
+			b.start(scripts[0])
+			unaligned := b.Options()
+			unaligned.Subtasks, unaligned.Unaligned = 3, true
+			must(t, b.Restart(unaligned))
+			for round := 0; !b.HasInFlight(); round++ {
+				if round == 50 {
+					t.Fatal("no checkpoint has in-flight records")
+				}
+				b.feed(5)
+				must(t, b.Step(t.Context(), 10))
+				must(t, b.Checkpoint(t.Context()))
+			}
+
+			edited := unaligned
+			edited.Graph = load(t, "job.sql", scripts[1]).Graph
+			stored := b.Plan().Blueprint()
+			stored.InFlight = true
+			plan := topology.Compare(stored, edited.Graph.Blueprint(), func(string) bool { return false })
+			advises := func(t topology.Transition) bool {
+				return strings.Contains(fmt.Sprint(t.Losses()), "final rows may be in flight to it; stop the job gracefully")
+			}
+			if err := b.Restart(edited); err == nil || !slices.ContainsFunc(plan, advises) {
+				t.Fatalf("the error is %v, want a refusal whose plan advises a graceful stop", err)
+			}
+
+			must(t, b.Restart(unaligned))
+			must(t, b.Stop(t.Context()))
+			must(t, b.Restart(edited))
+			b.feed(2)
+			b.expectRowsOf(scripts[1])
+		})
+	}
+}
+
 // payAtHour commits a payment that is made some hours after the epoch.
 func (b *bankJob) payAtHour(hour int64, payer, amount int) {
 	b.SetClock(b.Options().Start.Add(time.Duration(hour) * time.Hour))
