@@ -126,11 +126,14 @@ func TestAGracefulStopLetsFinalRowsLoseTheirTTL(t *testing.T) {
 			stored := b.Plan().Blueprint()
 			stored.InFlight = true
 			plan := topology.Compare(stored, edited.Graph.Blueprint(), func(string) bool { return false })
-			advises := func(t topology.Transition) bool {
-				return strings.Contains(fmt.Sprint(t.Losses()), "final rows may be in flight to it; stop the job gracefully")
+			var losses []topology.Change
+			for _, step := range plan {
+				losses = append(losses, step.Losses()...)
 			}
-			if err := b.Restart(edited); err == nil || !slices.ContainsFunc(plan, advises) {
-				t.Fatalf("the error is %v, want a refusal whose plan advises a graceful stop", err)
+			// The refusal of a script shows only the first loss of an operator.
+			const advice = "final rows may be in flight to it; stop the job gracefully"
+			if err := b.Restart(edited); err == nil || len(losses) == 0 || !strings.Contains(losses[0].Reason, advice) {
+				t.Fatalf("the error is %v and the losses are %v, want a refusal that advises a graceful stop", err, losses)
 			}
 
 			must(t, b.Restart(unaligned))

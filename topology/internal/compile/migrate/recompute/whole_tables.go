@@ -54,7 +54,7 @@ func spreadEmptiness(names *scriptnames.Names, list decision.List, readers []blu
 				// Here "table" is an operator such as total, and the reader is its own stage
 				// total.rows.
 				case table.Continues() && !reader.Continues() && o.Name == name+stepname.Rows:
-					table.GiveUp(tableAndReadersStartTogether, "its stored results cannot continue")
+					table.GiveUp(tableAndReadersStartTogether, "%s", reasonOfStage(reader))
 				case table.Continues() && !reader.Continues():
 					table.GiveUp(tableAndReadersStartTogether, "%s starts empty and would miss the stored rows", names.Step(o.Name))
 				default:
@@ -64,6 +64,15 @@ func spreadEmptiness(names *scriptnames.Names, list decision.List, readers []blu
 			}
 		}
 	}
+}
+
+// reasonOfStage returns why an operator starts empty together with its stage Rows. It repeats the
+// reason of that stage, because the messages about a script show only an operator's first loss.
+func reasonOfStage(rows *decision.Transition) string {
+	if losses := rows.Losses(); len(losses) > 0 {
+		return losses[0].Reason
+	}
+	return "its stored results cannot continue"
 }
 
 // refuseIncompleteTables gives up a new stage Rows whose source or operator continues. An example
