@@ -2,6 +2,7 @@ package sql
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/weirstream/weir/internal/app/offline"
@@ -38,6 +39,24 @@ sinks: {out: {from: first, topic: out}}`))
 	for _, r := range job.Output("out") {
 		if string(r.Value) != `{"v":1}` {
 			t.Errorf("the key %s has passed with %s", r.Key, r.Value)
+		}
+	}
+}
+
+func TestThePlanSkipsNoSortThatThenByNeeds(t *testing.T) {
+	for thenBy, skips := range map[string]bool{"": true, ", then_by: v": false, ", then_by: [v desc]": false} {
+		plan := load(t, "job.yaml", `
+version: 1
+job: j
+sources: {a: {topic: in, format: json, time: {from: t, disorder: 0s}}}
+operators:
+  seen: {from: a, key: k, aggregate: {v: last(v)}}
+  first: {from: seen, key: key, deduplicate: {within: 1h`+thenBy+`}}
+  total: {from: first, key: key, aggregate: {n: count()}}
+sinks: {out: {from: total, topic: out}}`).Graph.Explain().Text()
+
+		if strings.Contains(plan, "first does not sort") != skips || !strings.Contains(plan, "total.order does not sort") {
+			t.Errorf("with %q, the plan is\n%s", thenBy, plan)
 		}
 	}
 }

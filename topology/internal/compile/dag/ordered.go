@@ -89,6 +89,10 @@ func verbOrdering(o *OperatorNode, inOrder bool) StepOrdering {
 	if sorter, ok := c.State.(ordering.Sorter); ok { // the verb has its own queue, as deduplicate has
 		sorts, keepsOrder = sorter.Sorting()
 	}
+	// The step before knows nothing of then_by, so its order is not the one that the verb needs.
+	if o.Spec != nil && ordering.HasThenBy(o.Spec.Args, o.Verb) {
+		inOrder = false
+	}
 	// A verb that declares rows final does so from timers, which add results between those of the
 	// records.
 	if c.MakesFinal {

@@ -51,7 +51,8 @@ type Options struct {
 	// NoKey replaces the error for a record without a key.
 	NoKey error
 	// SortKey, if set, appends bytes that order the records of one key and due time before their
-	// origins do. It requires Ordered.
+	// origins do. It requires Ordered. A record that bypasses the queue is not ordered by it, so the
+	// planner must not declare the input as presorted; see ordering.HasThenBy.
 	SortKey func(dst []byte, r *record.Record) ([]byte, error)
 	// Passes declares that the handler calls Call.Pass with the value of each record, and does
 	// nothing else. The operator may then emit presorted records without calling the handler; see
@@ -151,7 +152,7 @@ func New(ctx *verb.Context, opts Options, h Handler) (*Operator, error) {
 	o.due.timers, _ = h.(TimerPrefetcher)
 	// Prefetching on arrival helps only if records can go straight to the handler. In an Ordered
 	// operator they can if they arrive sorted (Presorted), or need no sorting (Immediate).
-	if !opts.Ordered || o.isPresorted() || ctx.Immediate {
+	if !opts.Ordered || ctx.Presorted || ctx.Immediate {
 		o.ahead = o.due.handler
 	}
 	var err error
@@ -260,7 +261,7 @@ func (o *Operator) arriveAll(b *record.Batch, in []record.Record, done *int, byt
 		}
 		// catchUp handles the queued items that precede the record, and sets o.bypass. passRun may then
 		// advance *done, but always leaves one record for arrive.
-		if o.isPresorted() {
+		if o.ctx.Presorted && o.opts.Ordered {
 			if err := o.catchUp(b, in[*done:]); err != nil {
 				return err
 			}

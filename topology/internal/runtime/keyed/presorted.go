@@ -26,12 +26,6 @@ type bypass struct {
 	lastOfStep bool
 }
 
-// isPresorted reports whether the records arrive in the order of the queue. The upstream operator
-// knows nothing of Options.SortKey, so an operator with that option must sort its input again.
-func (o *Operator) isPresorted() bool {
-	return o.ctx.Presorted && o.opts.Ordered && o.opts.SortKey == nil
-}
-
 // catchUp handles the items that precede the first of the records, and decides whether that record
 // bypasses the queue.
 func (o *Operator) catchUp(b *record.Batch, records []record.Record) error {

@@ -1,5 +1,7 @@
 package ordering
 
+import "github.com/weirstream/weir/topology/verb"
+
 // Sorter is the state of a built-in verb that orders its records itself.
 type Sorter interface {
 	// Sorting tells the planner how the operator treats the order of its records, unless it has order:
@@ -7,4 +9,10 @@ type Sorter interface {
 	// each result has the key and the due time of its input record, so that sorted input gives sorted
 	// results.
 	Sorting() (sorts, inStep bool)
+}
+
+// HasThenBy reports whether the arguments of an operator have then_by in the section of its verb.
+// The verb then sorts the records of one key and due time by that option, before their origins.
+func HasThenBy(args []verb.Arg, verbName string) bool {
+	return len(verb.Arg{Items: args}.Get(verbName).Get("then_by").Items) > 0
 }
