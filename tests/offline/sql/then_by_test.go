@@ -2,6 +2,7 @@ package sql
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -55,8 +56,86 @@ operators:
   total: {from: first, key: key, aggregate: {n: count()}}
 sinks: {out: {from: total, topic: out}}`).Graph.Explain().Text()
 
-		if strings.Contains(plan, "first does not sort") != skips || !strings.Contains(plan, "total.order does not sort") {
+		skipped := func(step string) bool { return strings.Contains(plan, step+" does not sort") }
+		if skipped("first") != skips || !skipped("total.order") {
 			t.Errorf("with %q, the plan is\n%s", thenBy, plan)
+		}
+	}
+}
+
+// deduplicateTie sends records of one key and one millisecond through a deduplication, and returns
+// the output. Each record is a value of the field v, or "-" for a tombstone. The operator "rows"
+// sorts the results again, and from chooses whether the sink reads "first" or "rows".
+func deduplicateTie(t *testing.T, thenBy, from string, records []string) []string {
+	rows := ""
+	if from == "rows" {
+		rows = `rows: {from: first, key: key, filter: "true", order: event_time}`
+	}
+	o := load(t, "job.yaml", `
+version: 1
+job: j
+optimizer: {rules: false}
+sources: {a: {topic: in, format: json, time: {from: t, disorder: 1s, idle: never}}}
+operators:
+  first: {from: a, key: key, deduplicate: {within: 1h, then_by: [`+thenBy+`]}}
+  `+rows+`
+sinks: {out: {from: `+from+`, topic: out}}`)
+	job, err := offline.Start(o)
+	must(t, err)
+	defer job.Close()
+
+	// A tombstone gets the greatest time of its partition, which this record sets.
+	_, err = job.Append("in", record.Record{Key: []byte("other"), Value: []byte(`{"v":0,"t":5000}`)})
+	must(t, err)
+	for i, v := range records {
+		r := record.Record{Key: []byte("k")}
+		if v != "-" {
+			r.Value = fmt.Appendf(nil, `{"v":%s,"t":5000}`, v)
+		}
+		_, err := job.Append("in", r)
+		must(t, err)
+		if i == 0 {
+			must(t, job.Commit(t.Context()))
+			must(t, job.Restart(o))
+		}
+	}
+	must(t, job.Finish(t.Context()))
+
+	var out []string
+	for _, r := range job.Output("out") {
+		switch {
+		case string(r.Key) != "k":
+		case r.Value == nil:
+			out = append(out, "-")
+		default:
+			out = append(out, strings.TrimSuffix(strings.TrimPrefix(string(r.Value), `{"v":`), `,"t":5000}`))
+		}
+	}
+	return out
+}
+
+// then_by chooses the record that passes. That record and the tombstones keep the order of the
+// topic, which decides whether a compacted topic ends with the row.
+func TestThenByMovesNoTombstoneAcrossTheRecordThatPasses(t *testing.T) {
+	for _, c := range []struct{ thenBy, in, want string }{
+		{"v", "1 -", "1 -"},
+		{"v", "- 1", "- 1"},
+		{"v desc", "1 -", "1 -"},
+		{"v desc", "- 1", "- 1"},
+		{"v", "null -", "null -"},
+		{"v", "- null", "- null"},
+		{"v", "1 - 2", "1 -"},
+		{"v", "2 - 1", "- 1"},
+		{"v desc", "1 - 2", "- 2"},
+		{"v desc", "2 - 1", "2 -"},
+		{"t, v", "- 3 - 1 - 2 -", "- - 1 - -"},
+		{"v", "- -", "- -"},
+	} {
+		for _, from := range []string{"first", "rows"} {
+			got := deduplicateTie(t, c.thenBy, from, strings.Fields(c.in))
+			if !slices.Equal(got, strings.Fields(c.want)) {
+				t.Errorf("then_by %s, sink of %s: %s gives %v, want %s", c.thenBy, from, c.in, got, c.want)
+			}
 		}
 	}
 }

@@ -170,7 +170,12 @@ func (o *Operator) fireAll(
 			}
 		}
 		from := len(o.out)
-		if err := o.fire(it); err != nil {
+		if o.placesTombstones() && hasTombstoneSortKey(it) {
+			err = o.fireTied(*it, fired)
+		} else {
+			err = o.fire(it)
+		}
+		if err != nil {
 			return false, err
 		}
 		if o.backlog != nil {

@@ -54,6 +54,9 @@ type Options struct {
 	// origins do. It requires Ordered. A record that bypasses the queue is not ordered by it, so the
 	// planner must not declare the input as presorted; see ordering.HasThenBy.
 	SortKey func(dst []byte, r *record.Record) ([]byte, error)
+	// PassesTombstones declares that the handler passes each tombstone, and at most one value of a
+	// key and due time. SortKey then does not change the order of those results; see tombstones.go.
+	PassesTombstones bool
 	// Passes declares that the handler calls Call.Pass with the value of each record, and does
 	// nothing else. The operator may then emit presorted records without calling the handler; see
 	// passRun.

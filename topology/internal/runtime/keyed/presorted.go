@@ -79,7 +79,9 @@ func (o *Operator) arriveOrdered(r *record.Record) error {
 	}
 	// The order sorts the items of one time and key. Its first byte puts records before timers.
 	order := append(o.order[:0], recordClass)
-	if o.opts.SortKey != nil {
+	if r.Value == nil && o.placesTombstones() {
+		order = append(order, tombstoneSortKey...)
+	} else if o.opts.SortKey != nil {
 		var err error
 		if order, err = o.opts.SortKey(order, r); err != nil {
 			return err

@@ -141,7 +141,7 @@ func compile(c *verb.Compiler) verb.Compiled {
 			}
 
 			options := keyed.Options{Ordered: timed && !arrival, Arrival: arrival, Estimates: estimates}
-			options.SortKey = thenBy.OfRecords(ctx)
+			options.SortKey, options.PassesTombstones = thenBy.OfRecords(ctx), true
 			operator, err := keyed.New(ctx, options, h)
 			if err != nil {
 				return nil, err

@@ -38,7 +38,7 @@ func (k SortKey) Append(dst []byte, ctx *verb.Context) ([]byte, error) {
 const maxRecordKey = 4 << 10
 
 // OfRecords returns k as keyed.Options.SortKey. It returns nil if k is nil. A tombstone has an
-// empty sort key.
+// empty sort key, so a verb that passes tombstones must set keyed.Options.PassesTombstones.
 func (k SortKey) OfRecords(ctx *verb.Context) func(dst []byte, r *record.Record) ([]byte, error) {
 	if k == nil {
 		return nil
