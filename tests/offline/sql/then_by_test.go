@@ -139,3 +139,46 @@ func TestThenByMovesNoTombstoneAcrossTheRecordThatPasses(t *testing.T) {
 		}
 	}
 }
+
+// An edit of the precision of a time column may add or remove then_by while records wait.
+func TestAWaitingTombstoneKeepsItsPlaceWhenThePrecisionChanges(t *testing.T) {
+	pipeline := func(digits int) offline.Options {
+		timestamp, thenBy := "TIMESTAMP(3)", ""
+		if digits > 3 {
+			timestamp = fmt.Sprintf("TIMESTAMP(%d EXACT)", digits)
+			thenBy = `, then_by: ['sql("t::` + timestamp + `")']`
+		}
+		return load(t, "job.yaml", fmt.Sprintf(`
+version: 1
+job: j
+sources: {a: {topic: in, format: json, time: {from: ms, disorder: 1s, idle: never}}}
+operators:
+  rows: {from: a, map: {t: 'sql("CAST(t::STRING AS %s)")'}}
+  first: {from: rows, key: key, deduplicate: {within: 1h%s}}
+  result: {from: first, map: {n: "1"}}
+sinks: {out: {from: result, topic: out}}`, timestamp, thenBy))
+	}
+	for _, digits := range [][2]int{{6, 3}, {3, 6}, {6, 9}} {
+		job, err := offline.Start(pipeline(digits[0]))
+		must(t, err)
+		for _, in := range []string{"a+", "a-", "b-", "b+"} {
+			r := record.Record{Key: []byte(in[:1])}
+			if in[1] == '+' {
+				r.Value = []byte(`{"ms":5000,"t":"1970-01-01 00:00:05"}`)
+			}
+			_, err := job.Append("in", r)
+			must(t, err)
+		}
+		must(t, job.Commit(t.Context()))
+		must(t, job.Restart(pipeline(digits[1])))
+		must(t, job.Finish(t.Context()))
+
+		deletes := map[string][]bool{}
+		for _, r := range job.Output("out") {
+			deletes[string(r.Key)] = append(deletes[string(r.Key)], r.Value == nil)
+		}
+		if got, want := fmt.Sprint(deletes), "map[a:[false true] b:[true false]]"; got != want {
+			t.Errorf("from %d to %d digits, the tombstones are at %s, want %s", digits[0], digits[1], got, want)
+		}
+	}
+}

@@ -76,6 +76,7 @@ var versions = [...]version{
 	3: {},
 
 	// The current version. Several foreign-key joins of one table can form a star, which stores the
-	// rows of that table only once.
+	// rows of that table only once. A deduplication with then_by queues its tombstones under a sort
+	// key of their own (runtime/keyed/tombstones.go).
 	4: {},
 }

@@ -9,8 +9,9 @@ import (
 // the operator another sort key. This file moves the records of a stored queue during the restore.
 
 // Resort appends the order that a queued record gets under the new sort key. value is the record's
-// value. stored is its old order without the first byte, the class (stored.go): the old result of
-// Options.SortKey, followed by the origin and the sequence number, which must stay at the end.
+// value, or nil for a tombstone. stored is its old order without the first byte, the class
+// (stored.go): the old result of Options.SortKey, followed by the origin and the sequence number,
+// which must stay at the end.
 type Resort func(dst, stored, value []byte) ([]byte, error)
 
 // Requeuing gives the records of a stored queue other places.
@@ -46,7 +47,7 @@ func (q Requeuing) move(it *queue.Item) error {
 	switch held := hasArrivalOrder(order); {
 	case held && q.Carries:
 		carry(it, &r)
-	case !held && q.Resort != nil && r.Value != nil: // a tombstone has no sort key
+	case !held && q.Resort != nil:
 		if order, err = q.Resort([]byte{recordClass}, order[1:], r.Value); err != nil {
 			return err
 		}

@@ -19,7 +19,8 @@ import (
 
 // The order of an item in the queue begins with its class. For a record, the origin and a sequence
 // number of eight bytes follow. For a timer or an alarm, the tag follows. held.go
-// describes the order of a held record.
+// describes the order of a held record. With Options.SortKey, a sort key precedes the origin;
+// tombstones.go has that of a tombstone.
 const (
 	recordClass byte = iota
 	timerClass

@@ -18,8 +18,10 @@ import (
 // handler gets the values. In this file, records are tied if they have the same key and due time.
 
 // tombstoneSortKey is the sort key of a queued tombstone. The sort key of a value never begins with
-// a zero byte. The second byte is not zero, because of hasArrivalOrder.
-const tombstoneSortKey = "\x00\x01"
+// a zero byte. The second byte is not 0, because of hasArrivalOrder. It is not 1 either: earlier
+// releases have queued tombstones without a sort key, and an origin from those can begin with a key
+// whose zero bytes are escaped as 0 1.
+const tombstoneSortKey = "\x00\x02"
 
 // maxTiedTombstones limits the tombstones that wait in memory. If more are tied, the earliest pass
 // before the value. The last one still has its place, so the key ends in the right state.
@@ -32,6 +34,20 @@ func (o *Operator) placesTombstones() bool { return o.opts.PassesTombstones && o
 func hasTombstoneSortKey(it *queue.Item) bool {
 	_, order := it.Parts()
 	return isRecord(order) && bytes.HasPrefix(order[1:], []byte(tombstoneSortKey))
+}
+
+// WithTombstones extends r to the tombstones of an operator with Options.PassesTombstones. sorts
+// tells whether the operator has a sort key after the edit. Only then do they get tombstoneSortKey.
+func (r Resort) WithTombstones(sorts bool) Resort {
+	return func(dst, stored, value []byte) ([]byte, error) {
+		if value != nil {
+			return r(dst, stored, value)
+		}
+		if sorts {
+			dst = append(dst, tombstoneSortKey...)
+		}
+		return append(dst, bytes.TrimPrefix(stored, []byte(tombstoneSortKey))...), nil
+	}
 }
 
 // fireTied handles the tombstone first, which has left the queue, and the tied records up to the

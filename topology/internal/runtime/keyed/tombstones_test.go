@@ -2,9 +2,11 @@ package keyed
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
 )
 
 // tombstoneBench sorts by the value, and passes only tombstones and the value "z".
@@ -73,4 +75,18 @@ func TestTheLastOfVeryManyTombstonesKeepsItsPlace(t *testing.T) {
 	b = tombstoneBench(t)
 	b.sendTied(append([]string{"z"}, tombstones...)...)
 	b.expect(slices.Insert(results, len(results)-maxTiedTombstones, "z@10")...)
+}
+
+// Up to plan version 3, the origin of a queued tombstone follows its class. Up to version 1, the
+// origin of a result begins with its key, which may be binary.
+func TestNoStoredOriginLooksLikeTheSortKeyOfATombstone(t *testing.T) {
+	origins := [][]byte{(&record.Record{Source: -1, Partition: -1}).AppendOrigin(nil, nil)}
+	for _, key := range []string{"", "\x00", "\x00\x01", "\x00\x02"} {
+		origins = append(origins, btree.AppendTerminated(nil, []byte(key)))
+	}
+	for _, origin := range origins {
+		if strings.HasPrefix(string(origin), tombstoneSortKey) {
+			t.Errorf("the origin %q begins with the sort key of a tombstone", origin)
+		}
+	}
 }

@@ -77,6 +77,10 @@ func (s *State) Sorting() (sorts, inStep bool) { return s.Timed, true }
 // Without the method, such an edit could be refused outright.
 func (*State) OnlyQueuesRecords() {}
 
+// PassesTombstones declares that the operator has keyed.Options.PassesTombstones. Package verbstate
+// tests for this method, so that an edit of then_by converts the waiting tombstones too.
+func (*State) PassesTombstones() {}
+
 // Tables implements verb.State.
 func (*State) Tables() []verb.TableSpec {
 	return []verb.TableSpec{

@@ -25,6 +25,9 @@ type Resorter struct{}
 // first, or is "" for none.
 func (Resorter) Resort(had bool, schema row.Schema, column string) keyed.Resort {
 	return func(dst, stored, value []byte) (_ []byte, err error) {
+		if value == nil { // a tombstone has no fields, and so no such entry
+			return append(dst, stored...), nil
+		}
 		if had {
 			if stored, err = skipText(stored); err != nil {
 				return nil, err

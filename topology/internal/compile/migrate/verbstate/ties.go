@@ -24,6 +24,9 @@ type resorter interface {
 	Resort(had bool, schema row.Schema, column string) keyed.Resort
 }
 
+// tombstonePasser is a resorter whose operator has keyed.Options.PassesTombstones.
+type tombstonePasser interface{ PassesTombstones() }
+
 // matchTieOrder accepts a then_by that differs only in a leading time column whose precision
 // changes. It sets s.resort, which rewrites the sort keys of the waiting records. It examines the
 // columns whose type the edit changes (Casts).
@@ -49,6 +52,9 @@ func (s *Result) matchTieOrder() {
 		}
 
 		s.resort = state.Resort(former != "", in.To.Writer().Schema(), column)
+		if _, passes := s.state.(tombstonePasser); passes {
+			s.resort = s.resort.WithTombstones(column != "" || len(are) > 0)
+		}
 		delete(s.args, path)
 		if text, given := s.Is.StateArgs[path]; given {
 			s.args[path] = text
