@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -34,6 +35,8 @@ type life struct {
 	settled int
 	// disturbed is true if there was a fault or a deployment since then.
 	disturbed bool
+	// refusalEnded tells the verdictWatcher that the broker accepts logins again.
+	refusalEnded atomic.Bool
 	// counts has the number of operations, and of each outcome.
 	counts map[string]int
 }

@@ -130,6 +130,12 @@ func (w *verdictWatcher) consume(ctx context.Context) {
 		}
 	}
 
+	// The input of an outage is then a backlog, and a job that works off a backlog is healthy.
+	if w.life.refusalEnded.Swap(false) {
+		for n := range w.waiting {
+			w.waiting[n].since = time.Now()
+		}
+	}
 	if group := w.life.broker.GroupInfo(jobName); group != nil {
 		w.waiting = slices.DeleteFunc(w.waiting, func(r waitingRecord) bool {
 			return r.Offset < group.Commits[r.Topic][r.Partition].Offset
