@@ -356,7 +356,7 @@ func TestATableDropsOnlyItsCurrentRow(t *testing.T) {
 	b.must(err)
 
 	i := slices.IndexFunc(r.Risks, func(risk Risk) bool { return risk.Name == Dropped })
-	if i < 0 || !strings.Contains(r.Risks[i].Reason, "can replace the newer one") {
+	if i < 0 || !strings.Contains(r.Risks[i].Reason, "can replace a newer row") {
 		t.Errorf("the risks are %+v", r.Risks)
 	}
 	if r.Refused != 2 {

@@ -92,8 +92,9 @@ func (k *kind) risks() []Risk {
 	}
 	if k.dropperIsTable {
 		return []Risk{{Name: Dropped,
-			Reason: k.dropper + " has seen the record and stores rows; it drops the record if the row is unchanged, " +
-				"and otherwise the old row can replace the newer one; to correct the results, run weir rebuild instead"}}
+			Reason: k.dropper + " has seen the record and stores rows; if one has the record's key, " +
+				"the record is dropped or can replace a newer row, and otherwise it can count twice; " +
+				"to correct the results, run weir rebuild instead"}}
 	}
 	return []Risk{{Name: Dropped,
 		Reason: fmt.Sprintf("%s has seen the record and will drop it, yet it would count as redriven; "+
@@ -156,7 +157,7 @@ func (r *run) risksOfTopic(ctx context.Context, topic string) (risks []Risk) {
 func (r *run) overwrites(ctx context.Context, input string) (reason string) {
 	const older = "so an old record can replace a newer one with the same key"
 	if table := r.flow.table(input); table != "" {
-		return table + " keeps the last row of each key, " + older
+		return table + " stores rows; if they have a primary key, an old record can replace a newer one with that key"
 	}
 	for _, topic := range append([]string{input}, r.flow.outputs(input)...) {
 		policy := r.settings(ctx, topic)[cleanupPolicy]
