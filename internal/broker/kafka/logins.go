@@ -31,6 +31,7 @@ const (
 	loginPatience = 3 * time.Second
 	// The delay before a new connection is half of the time that the refusals have lasted, within
 	// these limits. It does not depend on their number, because a process has many connections.
+	// awaitTurn has an exception for the first login.
 	minLoginDelay, maxLoginDelay = 100 * time.Millisecond, 2 * time.Second
 	// refusalMemory is the time without a refusal after which the earlier ones are forgotten.
 	refusalMemory = 30 * time.Second
@@ -138,15 +139,15 @@ func (l *logins) forgetOld() {
 	maps.DeleteFunc(l.mu.byBroker, func(_ string, r *refusals) bool { return time.Since(r.last) > refusalMemory })
 }
 
-// awaitTurn delays a new connection to a broker that has just refused a login. The delay does not
-// grow before the first accepted login. The process has only loginPatience for that login, and with
-// a few tries it could lose each time against the other clients of a busy broker.
+// awaitTurn delays a new connection to a broker that has just refused a login. A process has only
+// loginPatience for its first login, and with a few tries it could lose each time against the other
+// clients of a busy broker. So the delay does not grow during that time.
 func (l *logins) awaitTurn(ctx context.Context, addr string) error {
 	var wait time.Duration
 	l.mu.Lock()
 	if r := l.mu.byBroker[addr]; r != nil {
 		delay := minLoginDelay
-		if l.mu.accepted {
+		if l.mu.accepted || r.last.Sub(l.mu.firstRefusal) >= loginPatience {
 			delay = min(max(r.last.Sub(r.began)/2, minLoginDelay), maxLoginDelay)
 		}
 		wait = time.Until(r.last.Add(backoff.Spread(delay)))

@@ -17,7 +17,8 @@ const invalidCredentials = "Authentication failed: Invalid username or password"
 
 func TestAWrongPasswordEndsAFirstStart(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
-		s := newService(t, provider.Rules{Refusal: invalidCredentials + "\x1b[2J"})
+		const refusal = invalidCredentials + "\x1b[2J"
+		s := newService(t, provider.Rules{Refusal: refusal})
 		for name, start := range map[string]func() *process.Process{
 			"job":     s.run,
 			"command": func() *process.Process { return process.Start(t, io.Discard, "tail", s.file(), "events") },
@@ -32,6 +33,9 @@ func TestAWrongPasswordEndsAFirstStart(t *testing.T) {
 			if leaks || !strings.Contains(output, invalidCredentials) {
 				t.Errorf("the %s has printed %q", name, output)
 			}
+		}
+		if tries := len(s.Refusals(refusal)); tries == 0 || tries > 2*40 {
+			t.Errorf("the job and the command have tried %d logins, want about 30 each", tries)
 		}
 	})
 }
