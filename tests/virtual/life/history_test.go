@@ -96,8 +96,9 @@ type period struct {
 	totals []result
 }
 
-// A consumer whose login was refused tries again within 3 s, and then fetches a backlog. An order is
-// also affected if the consumer of its table loses its connection just after it.
+// A consumer whose login was refused tries again within 3 s, and then fetches a backlog, whose
+// timestamps it does not trust (docs/reference/joins.md). That also affects an order from just before
+// the refusal, because the update that follows the order can be in that backlog.
 const outageAfterRefusal, outageBeforeRefusal = 3 * time.Second, time.Second
 
 // isLive reports whether the job could read all its inputs when a change was written.

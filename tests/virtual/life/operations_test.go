@@ -35,8 +35,8 @@ type life struct {
 	settled int
 	// disturbed is true if there was a fault or a deployment since then.
 	disturbed bool
-	// refusalEnded tells the verdictWatcher that the broker accepts logins again.
-	refusalEnded atomic.Bool
+	// refusalEnded is when the last operation refuse has ended, or nil. The verdictWatcher reads it.
+	refusalEnded atomic.Pointer[time.Time]
 	// counts has the number of operations, and of each outcome.
 	counts map[string]int
 }

@@ -35,8 +35,7 @@ func (l *life) settle() {
 
 	for _, name := range l.script.names() {
 		o := l.outputs[name]
-		p := l.periodFrom(l.settled, l.script.limits[name])
-		p.live, p.refusals = !l.disturbed, l.broker.gate.Refusals(provider.TooManyConnects)
+		p := l.unsettled(l.script.limits[name])
 		o.expect(p, o.reference)
 		l.awaitOutput(name, p.watermark())
 		if o.delivered {
@@ -44,6 +43,7 @@ func (l *life) settle() {
 		}
 	}
 	l.checkDeadLetters()
+	l.countLiveOrders()
 	l.settled, l.disturbed = len(l.services.history), false
 }
 
@@ -61,6 +61,23 @@ func (l *life) awaitOutput(name string, watermark time.Time) {
 		}
 		return nil
 	})
+}
+
+// unsettled returns the period whose results are not checked yet.
+func (l *life) unsettled(limit int) period {
+	p := l.periodFrom(l.settled, limit)
+	p.live, p.refusals = !l.disturbed, l.broker.gate.Refusals(provider.TooManyConnects)
+	return p
+}
+
+// countLiveOrders counts the unsettled orders for which a lookup must not see a later update.
+func (l *life) countLiveOrders() {
+	p := l.unsettled(0)
+	for _, order := range p.changes(orders) {
+		if p.isLive(order) {
+			l.counts["live orders"]++
+		}
+	}
 }
 
 func (l *life) periodFrom(from, limit int) period {

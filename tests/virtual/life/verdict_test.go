@@ -19,6 +19,8 @@ import (
 const (
 	// longestWait is how long readable input may wait while the verdict is healthy.
 	longestWait = time.Minute
+	// catchUp is how long the job may take to commit the input that has waited during refused logins.
+	catchUp = 20 * time.Second
 	// eventMemory is how long an event, such as a dead letter, may affect the verdict.
 	eventMemory = 5 * time.Minute
 	// watchInterval is the time between two looks at the input and the verdicts.
@@ -130,12 +132,6 @@ func (w *verdictWatcher) consume(ctx context.Context) {
 		}
 	}
 
-	// The input of an outage is then a backlog, and a job that works off a backlog is healthy.
-	if w.life.refusalEnded.Swap(false) {
-		for n := range w.waiting {
-			w.waiting[n].since = time.Now()
-		}
-	}
 	if group := w.life.broker.GroupInfo(jobName); group != nil {
 		w.waiting = slices.DeleteFunc(w.waiting, func(r waitingRecord) bool {
 			return r.Offset < group.Commits[r.Topic][r.Partition].Offset
@@ -144,6 +140,12 @@ func (w *verdictWatcher) consume(ctx context.Context) {
 }
 
 func (w *verdictWatcher) check(ctx context.Context) {
+	// Once the broker accepts logins again, the waiting input is a backlog. A job that works off a
+	// backlog is healthy.
+	if ended := w.life.refusalEnded.Load(); ended != nil && time.Since(*ended) < catchUp {
+		return
+	}
+
 	for _, i := range w.life.job.instances {
 		s, err := w.life.job.status(ctx, i)
 		if err != nil { // the instance is down
