@@ -65,7 +65,7 @@ func TestTombstonesWaitForTheirValueAcrossCheckpoints(t *testing.T) {
 }
 
 func TestTheLastOfVeryManyTombstonesKeepsItsPlace(t *testing.T) {
-	tombstones := make([]string, 2*partItems)
+	tombstones := slices.Repeat([]string{""}, 2*partItems)
 	results := slices.Repeat([]string{"@10"}, len(tombstones))
 
 	b := tombstoneBench(t)
