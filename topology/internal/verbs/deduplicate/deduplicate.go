@@ -37,7 +37,8 @@ func Verb() verb.Verb {
 					"Duplicates do not extend the period. A source without time is measured by its Kafka timestamps.",
 			}, {
 				Name: "then_by", Form: verb.Strings,
-				Doc: "Expressions that order the records of one millisecond, as in match.then_by.",
+				Doc: "Expressions that order the values of one key and millisecond, as in match.then_by. " +
+					"The first value passes, and tombstones keep their place.",
 			}},
 		},
 		Options:  []verb.Property{ordering.Property()},
