@@ -446,7 +446,7 @@ type SourcePartition struct {
 	Partition int32  `json:"partition"`
 	// Position is the offset of the next record to be fetched.
 	Position int64 `json:"position"`
-	// HighWatermark is the end of the log as the broker said last, -1 before it did.
+	// HighWatermark is the end of the log as the broker said last, and 0 before it did.
 	// In a bounded run it is the offset at which the partition ends.
 	HighWatermark int64 `json:"high_watermark"`
 	// Lag is how many offsets the position is behind the end of the log; 0 where the end is not known.
