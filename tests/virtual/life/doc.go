@@ -46,9 +46,8 @@
 // # The health that the job reports
 //
 // No instance may call the job healthy while a readable record has waited a minute for the job's
-// commit. After the operation refuse, the job has 20 seconds to work off its backlog. At the end of
-// a life, each instance must call the job healthy. If a warning lasts until someone acts, the life
-// first does what it says.
+// commit. At the end of a life, each instance must call it healthy. If a warning lasts until
+// someone acts, the life first does what it says.
 //
 // # Extending it
 //

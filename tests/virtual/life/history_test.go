@@ -90,22 +90,8 @@ type period struct {
 	limit    int
 	// live is true if the job has run throughout, so it has had no backlog.
 	live bool
-	// refusals has the times at which the broker has refused the login of a new connection.
-	refusals []time.Time
 	// totals are all records of that output.
 	totals []result
-}
-
-// A consumer whose login was refused tries again within 3 s, and then fetches a backlog, whose
-// timestamps it does not trust (docs/reference/joins.md). That also affects an order from just before
-// the refusal, because the update that follows the order can be in that backlog.
-const outageAfterRefusal, outageBeforeRefusal = 3 * time.Second, time.Second
-
-// isLive reports whether the job could read all its inputs when a change was written.
-func (p period) isLive(c change) bool {
-	return p.live && !slices.ContainsFunc(p.refusals, func(refused time.Time) bool {
-		return c.at.After(refused.Add(-outageBeforeRefusal)) && c.at.Before(refused.Add(outageAfterRefusal))
-	})
 }
 
 func (p period) changes(input string) history { return p.history[p.from:p.to].of(input) }

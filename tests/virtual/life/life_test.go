@@ -41,9 +41,6 @@ func TestLivesWithLogins(t *testing.T) {
 	if counts["refuse"] > 0 && counts["refused logins"] == 0 || counts["renew"] > 0 && counts["refused renewals"] == 0 {
 		t.Errorf("the faults had no effect: %v", counts)
 	}
-	if counts["live orders"] == 0 {
-		t.Errorf("each order was written during a fault: %v", counts)
-	}
 }
 
 func TestLivesWithFaults(t *testing.T)     { runTheme(t, "faults", 1, 1) }

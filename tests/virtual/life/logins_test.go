@@ -38,7 +38,6 @@ func (l *life) refuseLogins(o operation) {
 	l.trade(o)
 	time.Sleep(time.Duration(o.numbers["seconds"]) * time.Second)
 	l.broker.gate.Refuse("")
-	l.refusalEnded.Store(new(time.Now()))
 }
 
 // renew changes the principal, and trades until each connection has tried to renew its session.

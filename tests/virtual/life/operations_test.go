@@ -8,7 +8,6 @@ import (
 	"math/rand/v2"
 	"os"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -35,8 +34,6 @@ type life struct {
 	settled int
 	// disturbed is true if there was a fault or a deployment since then.
 	disturbed bool
-	// refusalEnded is when the last operation refuse has ended, or nil. The verdictWatcher reads it.
-	refusalEnded atomic.Pointer[time.Time]
 	// counts has the number of operations, and of each outcome.
 	counts map[string]int
 }

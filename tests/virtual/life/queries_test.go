@@ -216,9 +216,9 @@ func (p period) customersOf(order change, laterUpdates bool) (rows step) {
 		versions = p.versions(customers, order.customer, first.seq-1)
 	}
 
-	isLive, wasAbsent := p.isLive(order), false
+	wasAbsent := false
 	for _, customer := range versions {
-		isLater := isLive && customer.at.After(order.at)
+		isLater := p.live && customer.at.After(order.at)
 		isClose := customer.at.Sub(order.at) <= closeUpdate
 		switch {
 		case customer.deleted && !isLater:

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/weirstream/weir/tests/internal/provider"
+	"github.com/weirstream/weir/admin"
 )
 
 // output is the topic of a query, with its reference.
@@ -31,11 +31,13 @@ func (l *life) settle() {
 		l.job.awaitReady(i)
 	}
 	l.job.await(l.checkLag)
+	l.job.await(l.checkFetching)
 	time.Sleep(time.Millisecond) // the clock advances once the consumer has all committed records
 
 	for _, name := range l.script.names() {
 		o := l.outputs[name]
-		p := l.unsettled(l.script.limits[name])
+		p := l.periodFrom(l.settled, l.script.limits[name])
+		p.live = !l.disturbed
 		o.expect(p, o.reference)
 		l.awaitOutput(name, p.watermark())
 		if o.delivered {
@@ -43,7 +45,6 @@ func (l *life) settle() {
 		}
 	}
 	l.checkDeadLetters()
-	l.countLiveOrders()
 	l.settled, l.disturbed = len(l.services.history), false
 }
 
@@ -63,23 +64,6 @@ func (l *life) awaitOutput(name string, watermark time.Time) {
 	})
 }
 
-// unsettled returns the period whose results are not checked yet.
-func (l *life) unsettled(limit int) period {
-	p := l.periodFrom(l.settled, limit)
-	p.live, p.refusals = !l.disturbed, l.broker.gate.Refusals(provider.TooManyConnects)
-	return p
-}
-
-// countLiveOrders counts the unsettled orders for which a lookup must not see a later update.
-func (l *life) countLiveOrders() {
-	p := l.unsettled(0)
-	for _, order := range p.changes(orders) {
-		if p.isLive(order) {
-			l.counts["live orders"]++
-		}
-	}
-}
-
 func (l *life) periodFrom(from, limit int) period {
 	h := l.services.history
 	return period{history: h, from: from, to: len(h), limit: limit, totals: l.broker.results("totals", 0)}
@@ -90,6 +74,21 @@ func (l *life) checkLag() error {
 		if l.script.reads(input) && l.broker.hasLag(l.script.topicOf(input)) {
 			return fmt.Errorf("the job has not committed all of %s", input)
 		}
+	}
+	return nil
+}
+
+// checkFetching requires that the current attempt has fetched from each partition. A job without lag
+// may still wait for the login of a consumer, and would then read the next input as a backlog.
+func (l *life) checkFetching() error {
+	s, err := l.job.status(l.t.Context(), l.job.instances[0])
+	if err != nil {
+		return err
+	}
+	// The high watermark is 0 until the first response.
+	isUnread := func(p admin.SourcePartition) bool { return p.HighWatermark < p.Position || p.Error != "" }
+	if len(s.Sources) == 0 || slices.ContainsFunc(s.Sources, isUnread) {
+		return fmt.Errorf("the job does not fetch all its partitions: %+v", s.Sources)
 	}
 	return nil
 }

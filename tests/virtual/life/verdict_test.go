@@ -19,8 +19,6 @@ import (
 const (
 	// longestWait is how long readable input may wait while the verdict is healthy.
 	longestWait = time.Minute
-	// catchUp is how long the job may take to commit the input that has waited during refused logins.
-	catchUp = 20 * time.Second
 	// eventMemory is how long an event, such as a dead letter, may affect the verdict.
 	eventMemory = 5 * time.Minute
 	// watchInterval is the time between two looks at the input and the verdicts.
@@ -140,12 +138,6 @@ func (w *verdictWatcher) consume(ctx context.Context) {
 }
 
 func (w *verdictWatcher) check(ctx context.Context) {
-	// Once the broker accepts logins again, the waiting input is a backlog. A job that works off a
-	// backlog is healthy.
-	if ended := w.life.refusalEnded.Load(); ended != nil && time.Since(*ended) < catchUp {
-		return
-	}
-
 	for _, i := range w.life.job.instances {
 		s, err := w.life.job.status(ctx, i)
 		if err != nil { // the instance is down
