@@ -13,7 +13,9 @@ export async function post(url: string, body: string | Buffer, options: RequestO
     ...options,
     headers: { ...headers, ...options.headers },
   });
-  const [response] = (await once(sent.end(body), "response")) as [IncomingMessage];
+  // A refusal can arrive during the upload, which would then fail when the test closes its server.
+  const [responded] = await Promise.all([once(sent, "response"), once(sent.end(body), "finish")]);
+  const [response] = responded as [IncomingMessage];
   return { status: response.statusCode, body: await text(response) };
 }
 
