@@ -48,13 +48,25 @@ const (
 	// incumbency favours the stores that are whole. It costs a flush to displace one, and the
 	// lookups of the others count double if they were prefetched.
 	incumbency = 3
+	// A store gets almost only new keys if Need.Changes is more than bytesPerLookup times Need.Lookups.
+	// The latter covers about ten checkpoints, so that is less than one lookup for 2.5 KB of changes.
+	bytesPerLookup = 256
 )
 
 // working returns the cache in which the store can add keys at full speed.
 func (n Need) working() int64 { return max(changesRoom*n.Changes, indexRoom*n.Index) }
 
-// whole returns the cache that holds the state of the store until the next checkpoint.
-func (n Need) whole() int64 { return n.State + n.State/8 + 2*n.Changes }
+// whole returns the cache that holds the state of the store, with room for its growth.
+//
+// A store that gets only new keys needs room to double. It may well outgrow any cache, and must then
+// begin to flush while its input can go on. Otherwise it would flush and evict all entries at once.
+func (n Need) whole() int64 {
+	growth := n.State / 8
+	if n.Lookups < float64(n.Changes)/bytesPerLookup {
+		growth = n.State
+	}
+	return n.State + growth + 2*n.Changes
+}
 
 // density returns the lookups for each byte.
 func (n Need) density() float64 {

@@ -50,3 +50,13 @@ func TestTheDensestStoresAreWhole(t *testing.T) {
 		t.Errorf("a few more lookups have displaced a store: %+v", got)
 	}
 }
+
+func TestStoresWithOnlyNewKeysFlushBeforeTheirCacheIsFull(t *testing.T) {
+	const mib = 1 << 20
+	for lookups, whole := range map[float64]bool{10: false, 100_000: true} {
+		store := Need{Own: 100 * mib, Least: mib, State: 70 * mib, Changes: 4 * mib, Lookups: lookups}
+		if got := Divide([]Need{store, store}); got[0].Whole != whole || got[1].Whole != whole {
+			t.Errorf("with %v lookups: %+v", lookups, got)
+		}
+	}
+}
