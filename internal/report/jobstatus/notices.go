@@ -110,6 +110,11 @@ func (s *Status) explainNotice(n Notice, cause notice.Cause, ended bool) string 
 			"those of both (join.type).", subject, records)
 	case notice.UnmatchedKept:
 		return fmt.Sprintf("%s emitted %s without a match, with null for the other side.", subject, records)
+	case notice.StarUnmatched:
+		return fmt.Sprintf("%s stored at least %s of rows that an earlier inner join drops, because of the rule "+
+			"star_join. If so few rows ever match, separate joins cost less. To separate them, stop the job gracefully, "+
+			"and start it with %s. Remove that setting afterwards.", subject, counted(n.Count, "change"),
+			s.worded("optimizer.rules: false", "SET 'weir.optimizer.rules' = 'false'"))
 	case notice.CollectCut:
 		return fmt.Sprintf("%s left %s out of full lists of collect. A list holds up to 2 MiB, so shorten or "+
 			"filter its values. In a pipeline file, collect(x, 1000) also raises the default of 100 values.",
@@ -122,20 +127,28 @@ func (s *Status) explainNotice(n Notice, cause notice.Cause, ended bool) string 
 	case notice.MatchCut:
 		return fmt.Sprintf("%s discarded the partial matches that began with %s, because their key had reached match.limit "+
 			"or 4MiB. Results may be missing. Raise the limit, or shorten within.", subject, records)
+	case notice.WindowCut, notice.WindowSkipped, notice.WindowPartial:
+		return s.explainPartialWindows(n, cause, subject)
+	}
+	return s.explainInputNotice(n, cause, subject)
+}
+
+// explainPartialWindows explains the notices about windows that lack some of their records.
+func (s *Status) explainPartialWindows(n Notice, cause notice.Cause, subject string) string {
+	switch cause {
 	case notice.WindowCut:
 		return fmt.Sprintf("%s received %s for windows that were open at the start of a source. It skips those "+
 			"windows, because they would be partial. To write them, set %s before they close.",
-			subject, records, s.partialWindows())
+			subject, counted(n.Count, "record"), s.partialWindows())
 	case notice.WindowSkipped:
 		return fmt.Sprintf("%s did not write %s of windows that were open at the start of a source, and would be "+
 			"partial. To get them whole, set a start before those windows, and "+runRebuild+
 			" To write partial rows, set %s.", subject, counted(n.Count, "row"), s.partialWindows())
-	case notice.WindowPartial:
+	default:
 		return fmt.Sprintf("%s wrote %s of windows that may be partial: their other records were deleted, "+
 			"skipped, read before the operator was added, or lie after --until. Do not rely on those rows.",
 			subject, counted(n.Count, "row"))
 	}
-	return s.explainInputNotice(n, cause, subject)
 }
 
 // explainInputNotice explains the notices about the times, keys and types of the input.

@@ -21,7 +21,7 @@ const (
 
 var effects = [causes]Effect{
 	Unmatched: Intended, UnmatchedKept: Intended, TopCut: Intended, FailedInCopy: Intended,
-	PercentileRounded: Intended, NullDropped: Intended,
+	PercentileRounded: Intended, NullDropped: Intended, StarUnmatched: Intended,
 
 	UnsettledHeld: Passing, UnsettledWritten: Passing, SplitByTTL: Passing, SplitByQuiet: Passing, ErrorReplaced: Passing,
 

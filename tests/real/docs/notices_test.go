@@ -82,6 +82,7 @@ var noticePages = map[notice.Cause]string{
 	notice.SplitByQuiet:      "exceptions.md#rows-that-show-a-part-of-a-change",
 	notice.ErrorReplaced:     "../sql/errors.md#rows-that-change",
 	notice.NullDropped:       "sql.md#settings",
+	notice.StarUnmatched:     "optimizer.md#wide-tables",
 	notice.LeftBeforeMatch:   "joins.md#keys",
 }
 

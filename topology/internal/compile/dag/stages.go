@@ -108,7 +108,7 @@ func (s *StageNode) Operator(ctx OperatorContext) (Operator, error) {
 	// Rows. The stage then also assembles each result from the rows that those joins have found; see
 	// package runtime/star.
 	if l := ctx.setup.Star; l != nil {
-		home := star.NewHome(l, ctx.Sources)
+		home := star.NewHome(l, ctx.Sources, ctx.Notices)
 		stage.Assemble(o, home)
 		if ctx.Throttle != nil {
 			ctx.Throttle(home.IsFull)

@@ -18,13 +18,31 @@ const leastFacts, mostFacts = 1000, 20_000
 type Census struct {
 	joins []Join
 	entry entry
-	// dropped counts the facts that a chain would not pass to its last join.
-	facts, dropped int
+	tally
+}
+
+// tally counts facts. dropped counts those that a chain would not pass to its last join.
+type tally struct{ facts, dropped int }
+
+func (t *tally) add(more tally) {
+	t.facts += more.facts
+	t.dropped += more.dropped
+}
+
+// count counts the fact of e, if it has one. early are all joins but the last.
+func (e *entry) count(early []Join) tally {
+	switch {
+	case e.wide == nil:
+		return tally{}
+	case e.passes(early):
+		return tally{facts: 1}
+	}
+	return tally{facts: 1, dropped: 1}
 }
 
 // NewCensus returns an empty Census.
 func NewCensus(l *Layout) *Census {
-	return &Census{joins: l.Joins[:len(l.Joins)-1], entry: entry{links: make([]link, len(l.Joins))}}
+	return &Census{joins: l.early(), entry: entry{links: make([]link, len(l.Joins))}}
 }
 
 // Suspects names the joins that can drop a fact before the last join.
@@ -43,19 +61,16 @@ func (c *Census) Add(stored verb.Entry) (more bool, err error) {
 	if err == nil {
 		_, err = c.entry.read(result, parts)
 	}
-	if err != nil || c.entry.wide == nil {
-		return err == nil, err
+	if err != nil {
+		return false, err
 	}
 
-	c.facts++
-	if !c.entry.passes(c.joins) {
-		c.dropped++
-	}
+	c.add(c.entry.count(c.joins))
 	return c.facts < mostFacts, nil
 }
 
 // IsWasteful reports whether three quarters of the facts are dropped before the last join. It is
 // false if all are, because a dimension has then probably not been loaded yet.
-func (c *Census) IsWasteful() bool {
-	return c.facts >= leastFacts && 4*c.dropped >= 3*c.facts && c.dropped < c.facts
+func (t *tally) IsWasteful() bool {
+	return t.facts >= leastFacts && 4*t.dropped >= 3*t.facts && t.dropped < t.facts
 }

@@ -69,6 +69,9 @@ func (l *Layout) SameColumns(other *Layout) bool {
 	})
 }
 
+// early returns all joins but the last.
+func (l *Layout) early() []Join { return l.Joins[:len(l.Joins)-1] }
+
 // results returns the columns of the results of the star.
 func (l *Layout) results() []Column { return l.Joins[len(l.Joins)-1].Results }
 
