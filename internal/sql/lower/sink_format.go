@@ -69,7 +69,7 @@ func deriveSchema(derived section, format, record string, columns []syntax.Colum
 		return
 	}
 	for _, c := range columns {
-		derived.sub("fields").at(c.Name.Pos).set(c.Name.Text, fieldType(c.Type, "timestamp"))
+		derived.sub("fields").at(c.Name.Pos).setDefault(c.Name.Text, fieldType(c.Type, "timestamp"))
 	}
 }
 

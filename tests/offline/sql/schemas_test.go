@@ -6,6 +6,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -79,6 +80,22 @@ func TestOmitNamesItsMistakes(t *testing.T) {
 	} {
 		if _, err := config.Parse("p.yaml", fmt.Appendf(nil, file, sink), nil); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%s: %v, want %s", sink, err, want)
+		}
+	}
+}
+
+func TestAnOptionChoosesTheTypeOfAnAvroField(t *testing.T) {
+	server := srfake.New()
+	defer server.Close()
+	startWithSchemas(t, `SET pipeline.name=fields;
+		CREATE TABLE a (n BIGINT, id STRING) WITH ('connector' = 'kafka', 'topic' = 'a', 'format' = 'json');
+		CREATE TABLE b WITH ('connector' = 'kafka', 'topic' = 'b', 'format' = 'avro-confluent', 'key.fields' = 'id',
+		  'key.format' = 'avro-confluent', 'avro-confluent.url' = '`+server.URL()+`',
+		  'weir.schema.fields.id' = 'uuid', 'weir.key_schema.fields.id' = 'uuid') AS SELECT * FROM a`)
+
+	for subject, want := range map[string]string{"b-key": `"id".*"uuid"`, "b-value": `"n".*"long".*"id".*"uuid"`} {
+		if got, _ := server.GetSchema(subject, 1); !regexp.MustCompile(want).MatchString(got.Schema.Schema) {
+			t.Errorf("%s has the schema %s", subject, got.Schema.Schema)
 		}
 	}
 }
