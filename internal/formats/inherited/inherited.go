@@ -43,7 +43,8 @@ func (c Cause) Explain(topic string) string {
 	if c == Rollback {
 		return "the rollback has yet to correct it"
 	}
-	return texts[c] + "; weir rebuild --also " + topic + " corrects it, and turns merging on"
+	return texts[c] + "; weir rebuild --also " + topic +
+		" turns merging on, but deletes the rows that the job's queries do not give"
 }
 
 // Marks lists those topics. The zero value has none.

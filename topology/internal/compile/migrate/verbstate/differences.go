@@ -91,7 +91,8 @@ func tableFormulas(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) (form
 	return formulas
 }
 
-// notAmong lists the texts of the formulas that others lack.
+// notAmong lists the texts of the formulas that others lack. An "and" between them would read as
+// part of a condition.
 func notAmong(formulas, others []steps.Value) string {
 	var texts []string
 	for _, v := range formulas {
@@ -99,7 +100,7 @@ func notAmong(formulas, others []steps.Value) string {
 			texts = dag.AppendNew(texts, v.Text)
 		}
 	}
-	return strings.Join(texts, " and ")
+	return strings.Join(texts, ", ")
 }
 
 // changedArgs describes the differences between two sets of arguments in the plain form, or returns
