@@ -8,7 +8,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/weirstream/weir/internal/formats/viewhttp"
+	"github.com/weirstream/weir/internal/contracts/viewhttp"
 )
 
 // This file puts access control, connection limits and metrics around the ViewServer, which serves

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/weirstream/weir/internal/formats/backfill"
+	"github.com/weirstream/weir/internal/contracts/backfill"
 	"github.com/weirstream/weir/internal/formats/notation"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"

@@ -10,7 +10,7 @@ import (
 	"github.com/weirstream/weir/exchange"
 	"github.com/weirstream/weir/internal/base/spill"
 	"github.com/weirstream/weir/internal/broker/subscription"
-	"github.com/weirstream/weir/internal/formats/cutoff"
+	"github.com/weirstream/weir/internal/contracts/cutoff"
 	"github.com/weirstream/weir/internal/formats/deadletter"
 	"github.com/weirstream/weir/internal/remote/tracing"
 	"github.com/weirstream/weir/internal/report/clip"

@@ -3,7 +3,7 @@ package task
 import (
 	"slices"
 
-	"github.com/weirstream/weir/internal/formats/deletion"
+	"github.com/weirstream/weir/internal/contracts/deletion"
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"

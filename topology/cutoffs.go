@@ -1,7 +1,7 @@
 package topology
 
 import (
-	"github.com/weirstream/weir/internal/formats/cutoff"
+	"github.com/weirstream/weir/internal/contracts/cutoff"
 	"github.com/weirstream/weir/topology/internal/compile/migrate"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/setup"
 )

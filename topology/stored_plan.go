@@ -4,7 +4,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/weirstream/weir/internal/formats/cutoff"
+	"github.com/weirstream/weir/internal/contracts/cutoff"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 )

@@ -1,7 +1,7 @@
 package topology
 
 import (
-	"github.com/weirstream/weir/internal/formats/viewdef"
+	"github.com/weirstream/weir/internal/contracts/viewdef"
 	"github.com/weirstream/weir/topology/internal/compile/views"
 	"github.com/weirstream/weir/topology/verb"
 )

@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/contracts/cutoff"
 	"github.com/weirstream/weir/internal/formats/allowance"
-	"github.com/weirstream/weir/internal/formats/cutoff"
 	"github.com/weirstream/weir/internal/formats/inherited"
 	"github.com/weirstream/weir/internal/report/damage"
 	"github.com/weirstream/weir/internal/report/rates"

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/broker/scan"
-	"github.com/weirstream/weir/internal/formats/redrive"
+	"github.com/weirstream/weir/internal/contracts/redrive"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/state/repair"
 )

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/weirstream/weir/internal/formats/backfill"
+	"github.com/weirstream/weir/internal/contracts/backfill"
 	"github.com/weirstream/weir/internal/report/columnerror"
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"

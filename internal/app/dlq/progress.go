@@ -9,7 +9,7 @@ import (
 	"strconv"
 
 	"github.com/weirstream/weir/internal/broker/scan"
-	"github.com/weirstream/weir/internal/formats/redrive"
+	"github.com/weirstream/weir/internal/contracts/redrive"
 	"github.com/weirstream/weir/record"
 )
 

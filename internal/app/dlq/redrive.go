@@ -9,7 +9,7 @@ import (
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/broker/scan"
 	"github.com/weirstream/weir/internal/broker/subscription"
-	"github.com/weirstream/weir/internal/formats/redrive"
+	"github.com/weirstream/weir/internal/contracts/redrive"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )

@@ -1,7 +1,7 @@
 package pipelinetest
 
 import (
-	"github.com/weirstream/weir/internal/formats/deletion"
+	"github.com/weirstream/weir/internal/contracts/deletion"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )

@@ -22,7 +22,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/weirstream/weir/internal/formats/viewhttp"
+	"github.com/weirstream/weir/internal/contracts/viewhttp"
 )
 
 const (
@@ -44,7 +44,8 @@ type Options struct {
 	// HTTPClient replaces http.DefaultClient, for example to trust a private certificate authority.
 	// It should have no Timeout, which would interrupt Follow. If a host name has several IP
 	// addresses, this package tries the next one as soon as one is slow to connect. A client that has
-	// its own Transport dials in its own way instead.
+	// its own Transport dials in its own way instead, so it needs a URL for each instance to fail
+	// over.
 	HTTPClient *http.Client
 	// Logger gets a warning when Follow loses its connection. The default is slog.Default.
 	Logger *slog.Logger

@@ -11,7 +11,7 @@ import (
 	"io"
 	"time"
 
-	"github.com/weirstream/weir/internal/formats/viewhttp"
+	"github.com/weirstream/weir/internal/contracts/viewhttp"
 )
 
 // The names of the server-sent events.

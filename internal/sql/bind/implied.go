@@ -3,7 +3,7 @@ package bind
 import (
 	"slices"
 
-	"github.com/weirstream/weir/internal/formats/implied"
+	"github.com/weirstream/weir/internal/contracts/implied"
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/function"
 	"github.com/weirstream/weir/internal/sql/types"

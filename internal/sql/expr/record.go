@@ -1,7 +1,7 @@
 package expr
 
 import (
-	"github.com/weirstream/weir/internal/formats/implied"
+	"github.com/weirstream/weir/internal/contracts/implied"
 	"github.com/weirstream/weir/internal/sql/types"
 )
 

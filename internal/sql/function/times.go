@@ -3,7 +3,7 @@ package function
 import (
 	"errors"
 
-	"github.com/weirstream/weir/internal/formats/implied"
+	"github.com/weirstream/weir/internal/contracts/implied"
 	"github.com/weirstream/weir/internal/sql/types"
 )
 

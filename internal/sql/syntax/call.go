@@ -3,7 +3,7 @@ package syntax
 import (
 	"strings"
 
-	"github.com/weirstream/weir/internal/formats/implied"
+	"github.com/weirstream/weir/internal/contracts/implied"
 	"github.com/weirstream/weir/internal/sql/types"
 )
 

@@ -26,7 +26,7 @@ var direction = map[string][]string{
 	"topology": {
 		"record", "internal/testhook/planted", "internal/formats/schema", "internal/remote/service",
 		"internal/remote/postgres", "internal/remote/files", "internal/remote/custom", "internal/remote/destination",
-		"internal/remote/fill", "internal/report/failing", "internal/formats/viewdef", "internal/formats/deletion",
+		"internal/remote/fill", "internal/report/failing", "internal/contracts/viewdef", "internal/contracts/deletion",
 		"internal/remote/mysql", "internal/remote/dblookup", "internal/remote/iceberg",
 	},
 	"barrier":    {"record", "internal/testhook/planted"},
@@ -43,7 +43,7 @@ var direction = map[string][]string{
 	},
 	"task": {
 		"record", "barrier", "topology", "exchange", "internal/testhook/planted", "internal/remote/service",
-		"internal/report/failing", "internal/formats/deletion",
+		"internal/report/failing", "internal/contracts/deletion",
 	},
 	"raftcoord": {"record", "barrier", "internal/remote/peer", "internal/broker/rendezvous"},
 	"config":    {"record", "topology", "internal/formats/schema", "internal/remote/store/cloud"},
@@ -68,10 +68,10 @@ var leaves = map[string][]string{
 	"internal/broker/wire":        {"record"},
 	"internal/remote/service":     {"record"},
 	"internal/formats/schema":     {"record"},
-	"internal/formats/viewdef":    {"record"},
+	"internal/contracts/viewdef":  {"record"},
 	"internal/broker/ledgertopic": {"internal/broker/kafka"},
 	"internal/broker/topiclimits": {"record"},
-	"internal/formats/deletion":   {"record"},
+	"internal/contracts/deletion": {"record"},
 	"internal/formats/allowance":  {"record"},
 	"internal/formats/tablestart": {"record"},
 	"internal/formats/inherited":  {"record"},
@@ -99,7 +99,7 @@ var leaves = map[string][]string{
 	},
 	"internal/app/pipelinetest": {
 		"record", "topology", "config", "task", "internal/app/offline", "internal/app/trialschema",
-		"internal/formats/deletion",
+		"internal/contracts/deletion",
 	},
 	"internal/app/query": {
 		"record", "topology", "config", "task", "internal/broker/scan", "internal/formats/schema",
@@ -112,7 +112,7 @@ var leaves = map[string][]string{
 	},
 	"internal/remote/iceberg": {
 		"record", "internal/formats/schema", "internal/remote/destination", "internal/remote/store",
-		"internal/remote/files/parquetfile", "internal/formats/deletion", "internal/remote/oauthtoken",
+		"internal/remote/files/parquetfile", "internal/contracts/deletion", "internal/remote/oauthtoken",
 	},
 	"internal/remote/postgres": {
 		"record", "internal/formats/schema", "internal/remote/destination", "internal/remote/dblookup",

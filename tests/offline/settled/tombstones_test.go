@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/internal/app/offline"
-	"github.com/weirstream/weir/internal/formats/deletion"
+	"github.com/weirstream/weir/internal/contracts/deletion"
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/record"

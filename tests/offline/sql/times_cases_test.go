@@ -10,7 +10,7 @@ import (
 
 	"github.com/weirstream/weir/internal/app/offline"
 	"github.com/weirstream/weir/internal/app/query"
-	"github.com/weirstream/weir/internal/formats/cutoff"
+	"github.com/weirstream/weir/internal/contracts/cutoff"
 	"github.com/weirstream/weir/internal/formats/zone"
 	"github.com/weirstream/weir/record"
 )

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/internal/formats/deletion"
+	"github.com/weirstream/weir/internal/contracts/deletion"
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/remote/destination"
 	"github.com/weirstream/weir/internal/remote/iceberg"

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"github.com/weirstream/weir/internal/formats/redrive"
+	"github.com/weirstream/weir/internal/contracts/redrive"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )

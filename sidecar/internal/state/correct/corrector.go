@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"github.com/weirstream/weir/checkpoint"
-	"github.com/weirstream/weir/internal/formats/deletion"
+	"github.com/weirstream/weir/internal/contracts/deletion"
 	"github.com/weirstream/weir/internal/formats/digest"
 	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/record"

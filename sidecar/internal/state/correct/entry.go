@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/base/sized"
-	"github.com/weirstream/weir/internal/formats/deletion"
+	"github.com/weirstream/weir/internal/contracts/deletion"
 	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/record"
 )

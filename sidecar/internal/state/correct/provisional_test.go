@@ -3,7 +3,7 @@ package correct
 import (
 	"testing"
 
-	"github.com/weirstream/weir/internal/formats/deletion"
+	"github.com/weirstream/weir/internal/contracts/deletion"
 	"github.com/weirstream/weir/record"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/broker/scan"
-	"github.com/weirstream/weir/internal/formats/cutoff"
+	"github.com/weirstream/weir/internal/contracts/cutoff"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )

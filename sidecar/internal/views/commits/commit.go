@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
-	"github.com/weirstream/weir/internal/formats/backfill"
+	"github.com/weirstream/weir/internal/contracts/backfill"
+	"github.com/weirstream/weir/internal/contracts/viewdef"
 	"github.com/weirstream/weir/internal/formats/digest"
-	"github.com/weirstream/weir/internal/formats/viewdef"
 	"github.com/weirstream/weir/record"
 )
 

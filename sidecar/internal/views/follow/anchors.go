@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/broker/scan"
-	"github.com/weirstream/weir/internal/formats/viewdef"
+	"github.com/weirstream/weir/internal/contracts/viewdef"
 	"github.com/weirstream/weir/sidecar/internal/views/snapshots"
 )
 

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/weirstream/weir/internal/formats/viewdef"
+	"github.com/weirstream/weir/internal/contracts/viewdef"
 	"github.com/weirstream/weir/sidecar/internal/views/commits"
 	"github.com/weirstream/weir/sidecar/internal/views/index"
 	"github.com/weirstream/weir/sidecar/internal/views/snapshots"

@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/weirstream/weir/internal/contracts/viewdef"
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/timetext"
-	"github.com/weirstream/weir/internal/formats/viewdef"
 	"github.com/weirstream/weir/sidecar/internal/views/index"
 	"github.com/weirstream/weir/sidecar/internal/views/snapshots"
 )

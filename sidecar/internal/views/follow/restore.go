@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/broker/scan"
-	"github.com/weirstream/weir/internal/formats/viewdef"
+	"github.com/weirstream/weir/internal/contracts/viewdef"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/views/commits"
 	"github.com/weirstream/weir/sidecar/internal/views/index"

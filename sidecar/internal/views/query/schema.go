@@ -12,8 +12,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/contracts/viewdef"
 	"github.com/weirstream/weir/internal/formats/lazyjson"
-	"github.com/weirstream/weir/internal/formats/viewdef"
 	"github.com/weirstream/weir/internal/report/nearest"
 	"github.com/weirstream/weir/sidecar/internal/views/sortkey"
 )

@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/weirstream/weir/internal/formats/viewhttp"
+	"github.com/weirstream/weir/internal/contracts/viewhttp"
 	"github.com/weirstream/weir/sidecar/internal/views/follow"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/internal/formats/viewdef"
+	"github.com/weirstream/weir/internal/contracts/viewdef"
 	"github.com/weirstream/weir/internal/remote/viewclient"
 	"github.com/weirstream/weir/record"
 )

@@ -15,7 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/weirstream/weir/checkpoint"
-	"github.com/weirstream/weir/internal/formats/viewdef"
+	"github.com/weirstream/weir/internal/contracts/viewdef"
 	"github.com/weirstream/weir/sidecar/internal/views/follow"
 )
 

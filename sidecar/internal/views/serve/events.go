@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/weirstream/weir/internal/formats/viewhttp"
+	"github.com/weirstream/weir/internal/contracts/viewhttp"
 )
 
 // heartbeat is the longest silence on a stream, so that proxies and clients keep it open.

@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/weirstream/weir/internal/contracts/viewhttp"
 	"github.com/weirstream/weir/internal/formats/lazyjson"
-	"github.com/weirstream/weir/internal/formats/viewhttp"
 	"github.com/weirstream/weir/sidecar/internal/views/follow"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/internal/formats/viewdef"
+	"github.com/weirstream/weir/internal/contracts/viewdef"
 )
 
 // keepADay makes the column pad the time of a row.

@@ -25,8 +25,8 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/broker/kafka"
-	"github.com/weirstream/weir/internal/formats/viewdef"
-	"github.com/weirstream/weir/internal/formats/viewhttp"
+	"github.com/weirstream/weir/internal/contracts/viewdef"
+	"github.com/weirstream/weir/internal/contracts/viewhttp"
 	"github.com/weirstream/weir/internal/report/nearest"
 	"github.com/weirstream/weir/sidecar/internal/views/commits"
 	"github.com/weirstream/weir/sidecar/internal/views/follow"

@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/checkpoint"
-	"github.com/weirstream/weir/internal/formats/viewdef"
+	"github.com/weirstream/weir/internal/contracts/viewdef"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/views/follow"
 	"github.com/weirstream/weir/sidecar/internal/views/index"

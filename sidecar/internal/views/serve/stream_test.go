@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/internal/formats/viewhttp"
+	"github.com/weirstream/weir/internal/contracts/viewhttp"
 	"github.com/weirstream/weir/record"
 )
 

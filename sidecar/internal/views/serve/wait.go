@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/weirstream/weir/internal/formats/viewhttp"
+	"github.com/weirstream/weir/internal/contracts/viewhttp"
 	"github.com/weirstream/weir/sidecar/internal/views/follow"
 )
 

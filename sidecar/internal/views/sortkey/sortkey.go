@@ -13,9 +13,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/weirstream/weir/internal/contracts/viewdef"
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/timetext"
-	"github.com/weirstream/weir/internal/formats/viewdef"
 )
 
 // The first byte of an encoding is the type of the value.

@@ -8,7 +8,7 @@ import (
 	"regexp"
 	"testing"
 
-	"github.com/weirstream/weir/internal/formats/viewdef"
+	"github.com/weirstream/weir/internal/contracts/viewdef"
 )
 
 func wantOrder(t *testing.T, kind viewdef.Kind, a, b string, want int) {

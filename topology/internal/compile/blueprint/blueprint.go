@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/internal/broker/subscription"
-	"github.com/weirstream/weir/internal/formats/backfill"
-	"github.com/weirstream/weir/internal/formats/cutoff"
+	"github.com/weirstream/weir/internal/contracts/backfill"
+	"github.com/weirstream/weir/internal/contracts/cutoff"
 	"github.com/weirstream/weir/internal/formats/keywiring"
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/internal/report/scriptnames"

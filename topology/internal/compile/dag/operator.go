@@ -3,7 +3,7 @@ package dag
 import (
 	"time"
 
-	"github.com/weirstream/weir/internal/formats/cutoff"
+	"github.com/weirstream/weir/internal/contracts/cutoff"
 	"github.com/weirstream/weir/internal/remote/tracing"
 	"github.com/weirstream/weir/internal/report/failing"
 	"github.com/weirstream/weir/internal/report/keyretry"

@@ -14,7 +14,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/formats/backfill"
+	"github.com/weirstream/weir/internal/contracts/backfill"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/internal/compile/migrate"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"

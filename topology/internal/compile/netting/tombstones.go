@@ -3,7 +3,7 @@ package netting
 import (
 	"slices"
 
-	"github.com/weirstream/weir/internal/formats/deletion"
+	"github.com/weirstream/weir/internal/contracts/deletion"
 	"github.com/weirstream/weir/internal/remote/destination"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 )

@@ -3,9 +3,9 @@ package physical
 import (
 	"errors"
 
-	"github.com/weirstream/weir/internal/formats/backfill"
+	"github.com/weirstream/weir/internal/contracts/backfill"
+	"github.com/weirstream/weir/internal/contracts/deletion"
 	"github.com/weirstream/weir/internal/formats/deadletter"
-	"github.com/weirstream/weir/internal/formats/deletion"
 	"github.com/weirstream/weir/internal/report/failedrow"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"

@@ -4,7 +4,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/weirstream/weir/internal/formats/cutoff"
+	"github.com/weirstream/weir/internal/contracts/cutoff"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 )
 

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/contracts/implied"
 	"github.com/weirstream/weir/internal/formats/digest"
-	"github.com/weirstream/weir/internal/formats/implied"
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/compile/dag"

@@ -1,8 +1,8 @@
 package views
 
 import (
+	"github.com/weirstream/weir/internal/contracts/viewdef"
 	"github.com/weirstream/weir/internal/formats/schema"
-	"github.com/weirstream/weir/internal/formats/viewdef"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 )

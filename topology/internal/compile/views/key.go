@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/weirstream/weir/internal/contracts/viewdef"
 	"github.com/weirstream/weir/internal/facts/unique"
-	"github.com/weirstream/weir/internal/formats/viewdef"
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/expression"

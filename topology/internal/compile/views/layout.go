@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/weirstream/weir/internal/contracts/viewdef"
 	"github.com/weirstream/weir/internal/formats/fixedwidth"
-	"github.com/weirstream/weir/internal/formats/viewdef"
 	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/format"

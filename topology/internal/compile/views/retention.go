@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/weirstream/weir/internal/contracts/viewdef"
 	"github.com/weirstream/weir/internal/formats/duration"
-	"github.com/weirstream/weir/internal/formats/viewdef"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/connect/viewrows"
 	"github.com/weirstream/weir/topology/internal/runtime/window"

@@ -14,7 +14,7 @@ import (
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/app/offline"
 	"github.com/weirstream/weir/internal/app/trialschema"
-	"github.com/weirstream/weir/internal/formats/viewdef"
+	"github.com/weirstream/weir/internal/contracts/viewdef"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )

@@ -10,7 +10,7 @@ package views
 import (
 	"slices"
 
-	"github.com/weirstream/weir/internal/formats/viewdef"
+	"github.com/weirstream/weir/internal/contracts/viewdef"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 )
 

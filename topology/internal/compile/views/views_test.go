@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/internal/formats/viewdef"
+	"github.com/weirstream/weir/internal/contracts/viewdef"
 	"github.com/weirstream/weir/internal/sql/lower"
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/topology"

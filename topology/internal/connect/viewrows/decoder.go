@@ -6,10 +6,10 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/weirstream/weir/internal/contracts/viewdef"
 	"github.com/weirstream/weir/internal/formats/digest"
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/schema/serde"
-	"github.com/weirstream/weir/internal/formats/viewdef"
 	"github.com/weirstream/weir/internal/report/redact"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/connect/csvtext"

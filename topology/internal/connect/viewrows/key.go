@@ -7,8 +7,8 @@ import (
 	"slices"
 	"unicode/utf8"
 
+	"github.com/weirstream/weir/internal/contracts/viewdef"
 	"github.com/weirstream/weir/internal/formats/lazyjson"
-	"github.com/weirstream/weir/internal/formats/viewdef"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/connect/csvtext"
 )

@@ -6,10 +6,10 @@ import (
 	"errors"
 	"unicode/utf8"
 
+	"github.com/weirstream/weir/internal/contracts/viewdef"
 	"github.com/weirstream/weir/internal/formats/fixedwidth"
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/schema/logical"
-	"github.com/weirstream/weir/internal/formats/viewdef"
 )
 
 const null = "null"

@@ -3,7 +3,7 @@ package sqleval
 import (
 	"time"
 
-	"github.com/weirstream/weir/internal/formats/implied"
+	"github.com/weirstream/weir/internal/contracts/implied"
 	"github.com/weirstream/weir/internal/formats/zone"
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/types"

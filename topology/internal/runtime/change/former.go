@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"container/list"
 
-	"github.com/weirstream/weir/internal/formats/deletion"
+	"github.com/weirstream/weir/internal/contracts/deletion"
 	"github.com/weirstream/weir/internal/report/failing"
 	"github.com/weirstream/weir/record"
 )

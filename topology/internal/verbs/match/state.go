@@ -5,7 +5,7 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/weirstream/weir/internal/formats/implied"
+	"github.com/weirstream/weir/internal/contracts/implied"
 	"github.com/weirstream/weir/internal/formats/rowpattern"
 	"github.com/weirstream/weir/topology/internal/runtime/eventtime"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"

@@ -1,7 +1,7 @@
 package action
 
 import (
-	"github.com/weirstream/weir/internal/formats/backfill"
+	"github.com/weirstream/weir/internal/contracts/backfill"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/sinkkeys"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"

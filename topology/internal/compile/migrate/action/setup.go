@@ -1,6 +1,6 @@
 package action
 
-import "github.com/weirstream/weir/internal/formats/cutoff"
+import "github.com/weirstream/weir/internal/contracts/cutoff"
 
 // These actions change how the new plan starts. Package setup carries them out.
 //

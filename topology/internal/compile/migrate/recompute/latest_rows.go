@@ -3,7 +3,7 @@ package recompute
 import (
 	"slices"
 
-	"github.com/weirstream/weir/internal/formats/backfill"
+	"github.com/weirstream/weir/internal/contracts/backfill"
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
@@ -21,6 +21,12 @@ import (
 // let the wrong user win. A backfill sends the rows in another order, so keepOrder saves their
 // places: their positions in the order of changes. A new event time makes stored and new times
 // incomparable, so ageRows declares all stored rows older.
+//
+// An edit may change which rows compete for a key. A row that passes a filter that it failed before
+// counts as changed at its last real change. A row that a changed join or aggregate adds is older
+// than all others. A final row is as old as before, so it wins if the edit filters out the later
+// rows, and it has null in a new column. A row whose change still waits for the watermark is as old
+// as it is without that change.
 //
 // ../../doc.go defines "backfill".
 

@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/weirstream/weir/internal/contracts/backfill"
 	"github.com/weirstream/weir/internal/facts/unique"
-	"github.com/weirstream/weir/internal/formats/backfill"
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/record"

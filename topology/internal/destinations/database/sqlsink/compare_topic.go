@@ -9,7 +9,7 @@ import (
 
 	"github.com/weirstream/weir/internal/base/sized"
 	"github.com/weirstream/weir/internal/base/spill"
-	"github.com/weirstream/weir/internal/formats/deletion"
+	"github.com/weirstream/weir/internal/contracts/deletion"
 	"github.com/weirstream/weir/record"
 )
 

@@ -1,7 +1,7 @@
 package sqlsink
 
 import (
-	"github.com/weirstream/weir/internal/formats/deletion"
+	"github.com/weirstream/weir/internal/contracts/deletion"
 	"github.com/weirstream/weir/record"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/weirstream/weir/internal/formats/deletion"
+	"github.com/weirstream/weir/internal/contracts/deletion"
 	"github.com/weirstream/weir/record"
 )
 
