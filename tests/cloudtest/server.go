@@ -3,6 +3,12 @@
 // before each. It issues and checks tokens, which the emulators do not, and makes requests fail.
 //
 // Each location has an endpoint and credentials, so no client looks for a metadata service.
+//
+// Where an emulator differs from its provider's documents, Weir follows the documents, and is
+// tested against a mock. fake-gcs-server cannot tell how far an interrupted upload has got, copies
+// each object in one step, and answers a deletion with 200 in place of 204. Azurite has no
+// hierarchical namespace, where listings include directories and empty directories stay. It reports
+// a wrong key or an expired SAS token as a missing permission, and not as a failed login.
 package cloudtest
 
 import (

@@ -52,6 +52,10 @@ class App:
 
         None stands for NULL. A parameter that is annotated with Decimal, bytes, datetime, date or
         time gets that type, and a result may have these types. The options are those of call.
+
+        An optional type such as Decimal | None is converted too. An argument is not converted if
+        its type is imported only under TYPE_CHECKING or defined after the function, or if the
+        function has another decorator than the caches of functools.
         """
         return self._for_sql(path, decimals=decimals, concurrency=concurrency, table=False)
 

@@ -37,7 +37,7 @@ func TestAMoveToAnotherCluster(t *testing.T) {
 			u.job = u.start(ours(run))
 			u.finish()
 
-			entry.says("After the first checkpoint, remove `--accept-loss`, and change `kafka.brokers`")
+			entry.says("After the first checkpoint, remove `--accept-loss`, and set the new brokers")
 			u.set("kafka.brokers", target.Brokers()[0])
 			u.restart()
 			u.finishHealthy()

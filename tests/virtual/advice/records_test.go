@@ -29,7 +29,7 @@ func TestARecordThatStopsTheJob(t *testing.T) {
 
 		u.send(badOrder)
 		u.ends(u.job, statusDecide)
-		u.addOptions("'weir." + entry.code("on_") + "' = 'drop'")
+		u.addOptions("'" + entry.code("weir.on_") + "' = 'drop'")
 		u.job = u.start(runJob)
 		u.finish()
 	})

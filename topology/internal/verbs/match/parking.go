@@ -24,6 +24,14 @@ import (
 //
 // Two kinds of cells are special. A "first" cell holds the value of a call such as first(price). A
 // final cell is one that no further record changes, such as a "first" cell that has its value.
+//
+// In these cases, each attempt must be advanced separately for each record:
+//
+//   - A condition reads a value that differs between them, such as first(high.price).
+//   - They have different counts towards a bound. high{1,1000} is therefore slower than high+.
+//   - An attempt can continue in several ways, as with high+? high low.
+//   - The pattern computes a list or a percentile.
+//   - The series lasts longer than the time limit, and each attempt that times out has a result.
 
 const (
 	// minParked is the number of attempts that must behave alike before a key starts to park.
