@@ -76,7 +76,8 @@ resources:
 
 # The chart sets shutdown_timeout to ten seconds less. A stopping pod works on while the others download
 # its state, and 40 allows them 12 s. For a longer download, set 35 + 1.25 times its seconds: 160 for
-# 10 GB a pod at 100 MB/s. See docs/operate/moves.md.
+# 10 GB a pod at 100 MB/s. A job that calls a service or a database needs 13 s more.
+# See docs/operate/moves.md.
 terminationGracePeriodSeconds: 40
 
 # A new pod is ready only after it has loaded the declared views, so a roll keeps them readable.
