@@ -201,3 +201,18 @@ func TestWhatWasOverStaysOver(t *testing.T) {
 		}
 	}
 }
+
+func TestAnEditOfFinalAtIsRefusedWhileKeysHaveTimers(t *testing.T) {
+	layout := func(finalAt string) *Layout {
+		l := &Layout{Form: thirdForm, Life: new(Lifetime)}
+		l.FinalAt = finalAt
+		return l
+	}
+	for _, was := range []string{"", "a", "b"} {
+		for _, is := range []string{"", "a", "b"} {
+			if refusal := layout(is).Compare(layout(was)).Refusal; (refusal == "") != (was == is) {
+				t.Errorf("from %q to %q: the refusal is %q", was, is, refusal)
+			}
+		}
+	}
+}

@@ -92,3 +92,38 @@ func FuzzJob(f *testing.F) {
 		}
 	})
 }
+
+func TestAConstantIsNoPartOfTheKeyOfAGroup(t *testing.T) {
+	const query = "INSERT INTO counts SELECT shop, COUNT(*) FROM orders GROUP BY shop"
+	keys := func(script string) (lines []string) {
+		for line := range strings.Lines(lowered(t, script)) {
+			if strings.Contains(line, " key: ") {
+				lines = append(lines, line)
+			}
+		}
+		return lines
+	}
+	if got, want := keys(query+", UPPER('x')"), keys(query); want == nil || !slices.Equal(got, want) {
+		t.Errorf("got the keys %q, want %q", got, want)
+	}
+}
+
+func TestTheDatabaseLearnsTheDigitsOfADecimal(t *testing.T) {
+	got := lowered(t, "CREATE TABLE d (id BIGINT PRIMARY KEY NOT ENFORCED, total DECIMAL(12,3)) WITH "+
+		"('connector' = 'jdbc', 'url' = 'jdbc:postgresql://127.0.0.1:1/d', 'table-name' = 'd');"+
+		"INSERT INTO d SELECT id, total FROM orders")
+	if !strings.Contains(got, "total: decimal(12,3)") {
+		t.Error(got)
+	}
+}
+
+func TestIgnoredParseErrorsOfAKeyWarnUnlessTheTableHasAPolicy(t *testing.T) {
+	for policy, warns := range map[string]bool{"": true, ", 'weir.on_error' = 'drop'": false} {
+		got := lowered(t, "CREATE TABLE t (k STRING PRIMARY KEY NOT ENFORCED, n BIGINT) WITH ('connector' = 'upsert-kafka', "+
+			"'topic' = 't', 'key.format' = 'json', 'value.format' = 'json', 'key.json.ignore-parse-errors' = 'true'"+policy+
+			"); INSERT INTO counts SELECT * FROM t")
+		if strings.Contains(got, "a null key would merge") != warns || !strings.Contains(got, "sinks:") {
+			t.Errorf("with %q: %s", policy, got)
+		}
+	}
+}

@@ -372,3 +372,31 @@ func expectListsOfRows(t *testing.T, saved offline.Saved) {
 		}))
 	}
 }
+
+func TestOnlySeveralRowsOfTopNeedAListAsTheirKey(t *testing.T) {
+	for n, refused := range map[int]bool{1: false, 2: true} {
+		_, err := parse(fmt.Sprintf(`
+sources: {in: {topic: in, format: json}}
+operators:
+  rows: {from: in, map: {k: string(k), v: v}}
+  best: {from: rows, key: k, top: {n: %d, by: v, output: rows}}
+sinks: {out: {from: best, topic: out}}`, n))
+		if (err != nil) != refused || refused && !strings.Contains(err.Error(), "must be a list") {
+			t.Errorf("n: %d gives %v", n, err)
+		}
+	}
+}
+
+func TestLatestNeedsASingleRow(t *testing.T) {
+	for rows, refused := range map[string]bool{"n: 1": false, "n: 2": true} {
+		_, err := parse(`
+sources: {in: {topic: in, format: json}}
+operators:
+  rows: {from: in, map: {k: k, v: v}}
+  best: {from: rows, key: "[k]", table: true, top: {` + rows + `, by: v, latest: true, output: rows}}
+sinks: {out: {from: best, topic: out}}`)
+		if (err != nil) != refused || refused && !strings.Contains(err.Error(), "it needs n: 1") {
+			t.Errorf("%s gives %v", rows, err)
+		}
+	}
+}

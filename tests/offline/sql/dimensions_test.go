@@ -184,3 +184,16 @@ func TestTheFilterOfAFactRefusesNoFurtherEdit(t *testing.T) {
 		}
 	}
 }
+
+// The columns of o and t pass the join of s on the side of the fact, although t has moved before it.
+func TestAFactCarriesItsDimensionsThroughALaterJoin(t *testing.T) {
+	script := bankScript("SELECT o.tier, SUM(t.tier + s.balance) FROM accounts a JOIN owners o ON o.id = a.owner " +
+		"JOIN accounts s ON s.id = a.id JOIN owners t ON t.id = o.tier GROUP BY o.tier")
+	job := newBank(t, 0)
+	job.start(script)
+	if moves, _ := job.starRules(); !moves {
+		t.Fatal("no join has moved")
+	}
+	job.feed(30)
+	job.expectRowsOf(rulesOff + script)
+}

@@ -7,7 +7,8 @@ func TestAKeyOfOneColumnMayBeBare(t *testing.T) {
 	for _, c := range []struct{ rowType, key, want string }{
 		{one, `{"id": 7}`, `{"id":7}`}, {one, `7`, `{"id":7}`}, {one, ` "7" `, `{"id":7}`},
 		{one, `{"other":7}`, refused}, {one, `[7]`, refused}, {one, `null`, refused}, {one, `7x`, refused},
-		{one, ``, refused}, {two, `7`, refused},
+		{one, ``, refused}, {two, `7`, refused}, {"ROW<id STRING>", `[7]`, refused},
+		{"ROW<id ARRAY<INT>>", `[7]`, refused},
 	} {
 		reader, err := NewKeyReader(c.rowType)
 		if err != nil {

@@ -1,6 +1,7 @@
 package stage
 
 import (
+	"bytes"
 	"reflect"
 	"testing"
 
@@ -35,4 +36,14 @@ func FuzzUnwrapEncoded(f *testing.F) {
 			t.Errorf("the key group is %d", r.Group)
 		}
 	})
+}
+
+// Kafka tells a null key from an empty one: it spreads the first, and compacts the second.
+func TestAnEncodedRecordKeepsANullKeyAndAnEmptyOne(t *testing.T) {
+	for _, key := range [][]byte{nil, {}, []byte("k")} {
+		r := record.Record{Value: AppendEncoded(nil, &record.Record{Key: key, Value: []byte("v")}, 0)}
+		if err := UnwrapEncoded(&r, 1); err != nil || !bytes.Equal(r.Key, key) || (r.Key == nil) != (key == nil) {
+			t.Errorf("the key %#v comes back as %#v, %v", key, r.Key, err)
+		}
+	}
 }

@@ -307,3 +307,13 @@ sinks: {out: {from: none, topic: out}, copy: {from: rows, topic: copy}}`, offlin
 		})
 	}
 }
+
+// In a left lookup, a row that the database leaves out would become a result with nulls.
+func TestOnlyAnInnerLookupTakesAPrefilter(t *testing.T) {
+	for kind, refused := range map[string]bool{"inner": false, "left": true} {
+		_, err := config.Parse("job.yaml", []byte(header+plain(byID+`, prefilter: "n > 0", type: `+kind)), nil)
+		if (err != nil) != refused || refused && !strings.Contains(err.Error(), "needs an inner lookup") {
+			t.Errorf("%s gives %v", kind, err)
+		}
+	}
+}

@@ -5,6 +5,9 @@ import (
 	"errors"
 	"strings"
 	"testing"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 )
 
 // The reference finds the numbers with package json.
@@ -37,6 +40,20 @@ func TestMySQLSaysThatNoColumnHoldsNaN(t *testing.T) {
 			if _, err := new(myCodec).appendText(column, nil, []byte(text)); !errors.Is(err, errNotFinite) {
 				t.Errorf("%s gives %v", text, err)
 			}
+		}
+	}
+}
+
+func TestABinaryColumnDecodesOnlyAFieldOfBytes(t *testing.T) {
+	for kind, want := range map[schema.Kind]class{schema.String: otherClass, schema.Bytes: bytesClass} {
+		target := &table{
+			target:  &sqltable.Spec{Fields: []schema.Field{{Name: "f", Type: &schema.Type{Kind: kind}}}},
+			byName:  map[string]int{"f": 0},
+			columns: []column{{columnType: columnType{class: bytesClass, codec: &myCodec{name: "varbinary"}}}},
+		}
+		adaptToFields(target)
+		if target.columns[0].class != want {
+			t.Errorf("a field of %v gives the class %v", kind, target.columns[0].class)
 		}
 	}
 }
