@@ -3,7 +3,6 @@ package main
 import (
 	"errors"
 	"fmt"
-	"go/token"
 	"maps"
 	"slices"
 	"sync"
@@ -28,8 +27,8 @@ type finding struct {
 // judge finds the verdicts of mutations, test by test.
 //
 // Most tests catch none of the mutations that are left. So a test first runs with all of them
-// switched on, and with each one alone only if that run fails. Two mutations of one line can cancel
-// each other, so those never run together.
+// switched on, and with each one alone only if that run fails. Two mutations of one file can cancel
+// each other, as when one sets a timer early and the other late, so those never run together.
 //
 // Several goroutines may call try.
 type judge struct {
@@ -41,18 +40,17 @@ type judge struct {
 	open []int
 	// findings has the verdict so far of each mutation.
 	findings map[int]finding
-	// rounds has a number for each mutation, which no other mutation of its line has. Only
+	// rounds has a number for each mutation, which no other mutation of its file has. Only
 	// mutations with the same number run together.
 	rounds map[int]int
 }
 
 func newJudge(mutations []mutation, run func(*test, []int) (usage, error)) *judge {
 	j := &judge{execute: run, findings: map[int]finding{}, rounds: map[int]int{}}
-	inLine := map[token.Position]int{}
+	inFile := map[string]int{}
 	for _, m := range mutations {
-		line := token.Position{Filename: m.at.Filename, Line: m.at.Line}
-		j.rounds[m.id] = inLine[line]
-		inLine[line]++
+		j.rounds[m.id] = inFile[m.at.Filename]
+		inFile[m.at.Filename]++
 		j.open = append(j.open, m.id)
 		j.findings[m.id] = finding{verdict: unreached}
 	}

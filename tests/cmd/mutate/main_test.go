@@ -78,3 +78,17 @@ func TestOnlyARepeatableFailureIsACatch(t *testing.T) {
 		}
 	}
 }
+
+func TestMutationsOfOneFileCannotHideEachOther(t *testing.T) {
+	early, late := mutation{id: 1}, mutation{id: 2}
+	early.at.Line, late.at.Line = 10, 20
+	j := newJudge([]mutation{early, late}, func(_ *test, on []int) (usage, error) {
+		if len(on) == 1 {
+			return usage{}, errors.New("the timer is off")
+		}
+		return usage{Reached: []int{1, 2}}, nil
+	})
+	if err := j.try(&test{}); err != nil || j.findings[1].verdict != caught || j.findings[2].verdict != caught {
+		t.Errorf("found %v, %v", j.findings, err)
+	}
+}
