@@ -28,10 +28,18 @@ type watch struct {
 }
 
 // begin gets the entry of a fact before a record changes it.
-func (w *watch) begin(e *entry) { w.wasDropped = e.count(w.joins).dropped > 0 }
+func (w *watch) begin(e *entry) {
+	if w.reported {
+		return
+	}
+	w.wasDropped = e.count(w.joins).dropped > 0
+}
 
 // end gets the changed entry.
 func (w *watch) end(e *entry) {
+	if w.reported {
+		return
+	}
 	one := e.count(w.joins)
 	w.touched.add(one)
 	if w.wasDropped && one.facts > one.dropped {
@@ -42,12 +50,12 @@ func (w *watch) end(e *entry) {
 // barrier counts the changes of dropped facts as a notice, once.
 func (w *watch) barrier() {
 	w.barriers++
-	if w.barriers < periodBarriers {
+	if w.reported || w.barriers < periodBarriers {
 		return
 	}
 
 	isWasteful := w.touched.IsWasteful()
-	if !w.reported && w.wasWasteful && isWasteful && lateShare*w.late < w.touched.dropped {
+	if w.wasWasteful && isWasteful && lateShare*w.late < w.touched.dropped {
 		w.notices.Add(notice.StarUnmatched, int64(w.touched.dropped))
 		w.reported = true
 	}
