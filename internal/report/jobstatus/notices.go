@@ -127,14 +127,12 @@ func (s *Status) explainNotice(n Notice, cause notice.Cause, ended bool) string 
 	case notice.MatchCut:
 		return fmt.Sprintf("%s discarded the partial matches that began with %s, because their key had reached match.limit "+
 			"or 4MiB. Results may be missing. Raise the limit, or shorten within.", subject, records)
-	case notice.WindowCut, notice.WindowSkipped, notice.WindowPartial:
-		return s.explainPartialWindows(n, cause, subject)
 	}
-	return s.explainInputNotice(n, cause, subject)
+	return s.explainWindowNotice(n, cause, subject)
 }
 
-// explainPartialWindows explains the notices about windows that lack some of their records.
-func (s *Status) explainPartialWindows(n Notice, cause notice.Cause, subject string) string {
+// explainWindowNotice explains the notices about windows that lack some of their records.
+func (s *Status) explainWindowNotice(n Notice, cause notice.Cause, subject string) string {
 	switch cause {
 	case notice.WindowCut:
 		return fmt.Sprintf("%s received %s for windows that were open at the start of a source. It skips those "+
@@ -144,11 +142,12 @@ func (s *Status) explainPartialWindows(n Notice, cause notice.Cause, subject str
 		return fmt.Sprintf("%s did not write %s of windows that were open at the start of a source, and would be "+
 			"partial. To get them whole, set a start before those windows, and "+runRebuild+
 			" To write partial rows, set %s.", subject, counted(n.Count, "row"), s.partialWindows())
-	default:
+	case notice.WindowPartial:
 		return fmt.Sprintf("%s wrote %s of windows that may be partial: their other records were deleted, "+
 			"skipped, read before the operator was added, or lie after --until. Do not rely on those rows.",
 			subject, counted(n.Count, "row"))
 	}
+	return s.explainInputNotice(n, cause, subject)
 }
 
 // explainInputNotice explains the notices about the times, keys and types of the input.
