@@ -24,12 +24,12 @@ type Deleter struct {
 }
 
 // discard moves an entry of the store's directory to the trash, which is deleted only after Start.
-// If the entry is itself the trash directory of an earlier start, discard begins to delete it at
-// once. A process in a crash loop may never reach Start, and would otherwise leave another copy of
-// the state on the disk each time.
+// If the entry is itself the trash directory of an earlier start, discard deletes it before it
+// returns. A process in a crash loop may end before any background work, and would otherwise leave
+// another copy of the state on the disk each time.
 func (s *Deleter) discard(dir, name string) error {
 	if strings.HasPrefix(name, trashPrefix) {
-		s.deleteInBackground(filepath.Join(dir, name))
+		_ = os.RemoveAll(filepath.Join(dir, name)) // the next start tries again
 		return nil
 	}
 	if s.trash == "" {
@@ -49,11 +49,9 @@ func (s *Deleter) discard(dir, name string) error {
 // Start begins to remove the files in the trash. A store calls it once its restore has succeeded.
 func (s *Deleter) Start() {
 	if s.trash != "" {
-		s.deleteInBackground(s.trash)
+		s.running.Go(func() { s.remove(s.trash) })
 	}
 }
-
-func (s *Deleter) deleteInBackground(folder string) { s.running.Go(func() { s.remove(folder) }) }
 
 // remove is like os.RemoveAll, but can be stopped. The next start deletes the remaining files.
 func (s *Deleter) remove(folder string) {
@@ -72,7 +70,7 @@ func (s *Deleter) remove(folder string) {
 	_ = os.Remove(folder)
 }
 
-// Stop interrupts the deletion and waits for its goroutines.
+// Stop interrupts the deletion and waits for its goroutine.
 func (s *Deleter) Stop() {
 	s.stopped.Store(true)
 	s.running.Wait()
