@@ -86,7 +86,7 @@ func helpText(cmd *cobra.Command, width int) string {
 	section(ungrouped, render.Columns(subcommandList(cmd, ""), width))
 
 	own, shared := splitFlags(cmd)
-	section("Flags:", render.Columns(own.FlagUsages(), width))
+	section("Flags:", render.Columns(flagUsages(own), width))
 	section("Shared flags (see weir help flags):", render.Columns("  "+strings.Join(shared, ", "), width))
 	if cmd.HasAvailableSubCommands() {
 		text += "\n" + render.Paragraphs(usage+" --help describes a command.", width)

@@ -49,7 +49,7 @@ func TestHelpFitsTheTerminalAndLosesNoWord(t *testing.T) {
 			}
 
 			own, _ := splitFlags(cmd)
-			for _, part := range []string{cmd.Long, cmd.Example, own.FlagUsages()} {
+			for _, part := range []string{cmd.Long, cmd.Example, flagUsages(own)} {
 				if !strings.Contains(words(help), words(part)) {
 					t.Errorf("%s lacks %s", help, part)
 				}

@@ -50,7 +50,7 @@ func newFlagsTopic() *cobra.Command {
 	return &cobra.Command{
 		Use:   "flags",
 		Short: "The flags that several commands share",
-		Long: "These flags override the settings of a job's file and of the environment:\n" + settings.Flags().FlagUsages() +
-			"\nThese flags are for the commands that call a running instance:\n" + client.Flags().FlagUsages(),
+		Long: "These flags override the settings of a job's file and of the environment:\n" + flagUsages(settings.Flags()) +
+			"\nThese flags are for the commands that call a running instance:\n" + flagUsages(client.Flags()),
 	}
 }

@@ -17,7 +17,7 @@ import (
 )
 
 // script is what one case has to work with: a topic and an id of its own on one kind of Kafka.
-// Requests have the versions that sarama v1.61.1 speaks to a broker of 4.0 or later: EndTxn 3,
+// Requests have the versions that the sink sends to a broker of 4.0 or later: EndTxn 3,
 // AddPartitionsToTxn 3, InitProducerId 4, Produce 10.
 type script struct {
 	t *testing.T

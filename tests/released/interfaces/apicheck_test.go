@@ -40,7 +40,7 @@ const NoKey, Third = core.NoKey, core.Third
 
 func smallModule(t *testing.T, files map[string]string) string {
 	dir := t.TempDir()
-	writeFile(t, filepath.Join(dir, "go.mod"), "module example.com/m\n\ngo 1.26\n")
+	writeFile(t, filepath.Join(dir, "go.mod"), "module example.com/m\n\ngo 1.27\n")
 	writeFile(t, filepath.Join(dir, "job/job.go"), jobPackage)
 	for name, content := range files {
 		writeFile(t, filepath.Join(dir, name), content)
