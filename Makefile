@@ -156,10 +156,10 @@ lint: ## golangci-lint, which is installed at the first run
 
 .PHONY: sdk sdk-lint sdk-examples
 sdk: sdk-lint sdk-examples ## the next two targets
-sdk-lint: ## the linters, type checkers and unit tests of the SDKs; needs Python 3.11 and Node.js 20
+sdk-lint: ## the linters, type checkers and unit tests of the SDKs; needs Python 3.15 and Node.js 26
 	sdk/check.sh python typescript
 
-sdk-examples: ## installs the SDKs, and runs the guides that use them; also needs Java 17 and Maven
+sdk-examples: ## installs the SDKs, and runs the guides that use them; also needs Java 25 and Maven 3.10
 	sdk/check.sh install & install=$$!; \
 	$(GO) test -count=1 -timeout 15m -tags sdk -run '^TestService' ./tests/real/docs; failed=$$?; \
 	wait $$install && exit $$failed
@@ -233,7 +233,7 @@ debezium-test: ## random changes in PostgreSQL and MySQL, through Debezium in ea
 	WEIR_LIVE_DEBEZIUM=1 $(GO) test -count=1 -v -timeout 30m -tags integration -run '^TestLive' ./tests/real/debezium
 
 .PHONY: flink-test
-flink-test: ## checks the rows in tests/offline/sql/testdata/flink on a real Flink; RECORD=1 records them; needs Java 17 and Maven
+flink-test: ## checks the rows in tests/offline/sql/testdata/flink on a real Flink; RECORD=1 records them; needs Java 25 and Maven 3.10
 	$(GO) test -count=1 -v -timeout 30m -tags flink -run '^TestFlink' ./tests/offline/sql $(if $(RECORD),-rewrite)
 
 .PHONY: flink-search

@@ -25,7 +25,7 @@ jobs:
       - uses: actions/checkout@v4
         with: {fetch-depth: 0, persist-credentials: false}
       - uses: actions/setup-go@v5
-        with: {go-version: "1.26", check-latest: true, cache: false}
+        with: {go-version: "1.27", check-latest: true, cache: false}
       - uses: mamba-org/setup-micromamba@v2
         with: {init-shell: none}
       - name: Log in to the registry

@@ -1,7 +1,7 @@
 # The images of docker-compose.yml. The last stage equals the released image, which
 # deploy/image/build.sh builds without Docker. Build it from the root of the repository:
 #   docker build -f deploy/compose/Dockerfile -t weir .
-FROM golang:1.26 AS build
+FROM golang:1.27 AS build
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download
@@ -14,7 +14,7 @@ RUN go build -trimpath -ldflags "-s -w -X main.version=${VERSION} -X main.commit
 RUN go build -trimpath -ldflags "-s -w" -o /out/weircheck ./tests/cmd/weircheck
 RUN mkdir -p /out/lib/checkpoints /out/lib/own /out/root && mkdir -m 1777 /out/root/tmp
 
-FROM python:3.13-slim AS service
+FROM python:3.15-slim AS service
 COPY sdk/python/weir_sdk /app/weir_sdk
 COPY deploy/compose/service.py /app/service.py
 USER 65532:65532
