@@ -5,7 +5,7 @@ import io
 import json
 import sys
 import unittest
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from decimal import Decimal
 
 from weir_sdk import App
@@ -90,7 +90,7 @@ class TestFunctions(unittest.TestCase):
         self.assertRaisesRegex(RuntimeError, "has returned", setattr, ctx, "state", 1)
 
     def test_a_timer_takes_a_datetime_with_a_zone(self):
-        at = datetime(2026, 1, 1, 0, 0, 0, 1999, timezone.utc)
+        at = datetime(2026, 1, 1, 0, 0, 0, 1999, UTC)
         self.assertIn('"a":1767225600001', run(lambda ctx, _: ctx.set_timer("a", at), [1]))
         naive = at.replace(tzinfo=None)
         self.assertIn("time zone", self.failure(lambda ctx, _: ctx.set_timer("a", naive)))

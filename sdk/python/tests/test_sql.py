@@ -3,14 +3,17 @@
 import json
 import unittest
 from base64 import b64decode
-from datetime import date, datetime, time, timezone
+from datetime import UTC, date, datetime, time
 from decimal import Decimal
 from functools import cache, wraps
-from typing import Annotated, TypedDict
+from typing import TYPE_CHECKING, Annotated, TypedDict
 
 from test_functions import post
 
 from weir_sdk import App
+
+if TYPE_CHECKING:
+    from numbers import Real
 
 
 def results(kind, function, arguments, **options):
@@ -51,7 +54,7 @@ class TestSQL(unittest.TestCase):
 class Line(TypedDict):
     price: Decimal
     weight: float
-    parts: "list[Line]"
+    parts: list[Line]
 
 
 class TestTypes(unittest.TestCase):
@@ -64,7 +67,8 @@ class TestTypes(unittest.TestCase):
             ("Decimal | None", "0.10", Decimal("0.10")),
             (Annotated[bytes, "raw"], '"/wA="', b"\xff\0"),
             (datetime, '"2026-03-01T10:00:00.5"', datetime(2026, 3, 1, 10, 0, 0, 500000)),
-            (datetime, '"2026-03-01T10:00:00Z"', datetime(2026, 3, 1, 10, tzinfo=timezone.utc)),
+            (datetime, '"2026-03-01T10:00:00Z"', datetime(2026, 3, 1, 10, tzinfo=UTC)),
+            (time, '"10:00:01.999999999"', time(10, 0, 1, 999999)),
             (time, '"10:00:01.25"', time(10, 0, 1, 250000)),
             (dict[str, list[date]], '{"a":["2026-03-01",null]}', {"a": [date(2026, 3, 1), None]}),
             (Line, '{"price":0.10,"weight":0.10}', {"price": Decimal("0.10"), "weight": 0.1}),
@@ -79,6 +83,13 @@ class TestTypes(unittest.TestCase):
             show.__annotations__ = {"x": hint, "other": "any text"}
             got = results("scalar_function", show, f'{{"x":{text},"other":[0.50]}}')
             self.assertEqual(got, [repr((want, [0.5]))], hint)
+
+    def test_an_annotation_may_name_what_only_a_type_checker_imports(self) -> None:
+        def show(x: Decimal, other: Real) -> str:
+            return repr((x, other))
+
+        got = results("scalar_function", show, '{"x":0.10,"other":0.50}')
+        self.assertEqual(got, [repr((Decimal("0.10"), 0.5))])
 
     def test_a_result_needs_no_annotation(self) -> None:
         row = {"a": [Decimal("0.350"), b"\xff\0"], "b": datetime(2026, 3, 1, 10), "c": time(9)}

@@ -1,31 +1,23 @@
 """Converts the JSON of an argument to the type that its parameter is annotated with."""
 
 import inspect
-import re
+from annotationlib import Format
 from base64 import b64decode
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from datetime import date, datetime, time
 from decimal import Decimal
 from functools import partial
-from types import NoneType, SimpleNamespace, UnionType
+from types import NoneType, SimpleNamespace
 from typing import Any, Union, get_args, get_origin, get_type_hints, is_typeddict
 
 Convert = Callable[[Any], Any]
 
-_FRACTION = re.compile(r"\.\d+")
-
-
-def _iso(text: str) -> str:
-    """Return a time as Python 3.10 reads it: with six places, and without Z."""
-    return _FRACTION.sub(lambda found: found[0].ljust(7, "0")[:7], text).replace("Z", "+00:00")
-
-
 _SCALARS: dict[type, Convert] = {
     Decimal: Decimal,
     bytes: partial(b64decode, validate=True),
-    datetime: lambda text: datetime.fromisoformat(_iso(text)),
-    date: lambda text: datetime.fromisoformat(_iso(text)).date(),
-    time: lambda text: time.fromisoformat(_iso(text)),
+    datetime: datetime.fromisoformat,
+    date: lambda text: datetime.fromisoformat(text).date(),
+    time: time.fromisoformat,
 }
 
 
@@ -45,7 +37,8 @@ def _parameters(function: Callable[..., Any]) -> dict[str, Any]:
         return {}
 
     try:
-        parameters = inspect.signature(function).parameters
+        # An annotation may name what only a type checker imports.
+        parameters = inspect.signature(function, annotation_format=Format.FORWARDREF).parameters
     except ValueError:  # some built-in functions have no signature
         return {}
 
@@ -90,7 +83,7 @@ class _Builder:
     def _value(self, hint: Any) -> Convert | None:
         origin = get_origin(hint)
         parts = [part for part in get_args(hint) if part is not NoneType]
-        if origin in (Union, UnionType):
+        if origin is Union:
             return self._value(parts[0]) if len(parts) == 1 else None
         if is_typeddict(hint) and hint not in self._enclosing:
             return _Builder(self._other, (*self._enclosing, hint)).members(_hints(hint))

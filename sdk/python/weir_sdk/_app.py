@@ -2,7 +2,7 @@
 
 import inspect
 from collections.abc import Awaitable, Callable, Mapping
-from typing import Any, TypeVar
+from typing import Any
 
 from . import _server, _sql
 from ._context import Context
@@ -11,9 +11,9 @@ from ._json import EXACT, PLAIN
 from ._request import Event
 from ._routes import CallRoute, DeliverRoute, Route
 
-Function = TypeVar("Function", bound=Callable[[Context[Any], Event[Any]], Awaitable[None] | None])
-SQLFunction = TypeVar("SQLFunction", bound=Callable[..., object])
-Receiver = TypeVar("Receiver", bound=Callable[[Event[Any]], object])
+type Function = Callable[[Context[Any], Event[Any]], Awaitable[None] | None]
+type SQLFunction = Callable[..., object]
+type Receiver = Callable[[Event[Any]], object]
 
 
 class App:
@@ -27,9 +27,9 @@ class App:
             raise ValueError("the token must not be empty, nor start or end with white space")
         self._router = Router(token, max_request_bytes)
 
-    def call(
+    def call[F: Function](
         self, path: str, *, decimals: bool = False, concurrency: int = 64
-    ) -> Callable[[Function], Function]:
+    ) -> Callable[[F], F]:
         """Register function(ctx, event) for an operator with call.
 
         The events of a key arrive in order. Different calls run concurrently, in threads unless the
@@ -39,15 +39,15 @@ class App:
         self._check_path(path)
         _check_concurrency(concurrency)
 
-        def register(function: Function) -> Function:
+        def register(function: F) -> F:
             self._add(path, CallRoute(function, EXACT if decimals else PLAIN, concurrency))
             return function
 
         return register
 
-    def scalar_function(
+    def scalar_function[F: SQLFunction](
         self, path: str, *, decimals: bool = False, concurrency: int = 64
-    ) -> Callable[[SQLFunction], SQLFunction]:
+    ) -> Callable[[F], F]:
         """Register the code of a CREATE FUNCTION, which gets its arguments by name.
 
         None stands for NULL. A parameter that is annotated with Decimal, bytes, datetime, date or
@@ -59,20 +59,20 @@ class App:
         """
         return self._for_sql(path, decimals=decimals, concurrency=concurrency, table=False)
 
-    def table_function(
+    def table_function[F: SQLFunction](
         self, path: str, *, decimals: bool = False, concurrency: int = 64
-    ) -> Callable[[SQLFunction], SQLFunction]:
+    ) -> Callable[[F], F]:
         """As scalar_function, for RETURNS TABLE. The function yields a dict for each row."""
         return self._for_sql(path, decimals=decimals, concurrency=concurrency, table=True)
 
-    def deliver(self, path: str, *, decimals: bool = False) -> Callable[[Receiver], Receiver]:
+    def deliver[F: Receiver](self, path: str, *, decimals: bool = False) -> Callable[[F], F]:
         """Register function(event) for a sink with deliver.
 
         After an exception, Weir sends all records of the call again. event.id identifies a repeat.
         """
         self._check_path(path)
 
-        def register(function: Receiver) -> Receiver:
+        def register(function: F) -> F:
             self._add(path, DeliverRoute(function, EXACT if decimals else PLAIN))
             return function
 
@@ -95,13 +95,13 @@ class App:
         """Answer a WSGI request."""
         return self._router.wsgi(environ, start_response)
 
-    def _for_sql(
+    def _for_sql[F: SQLFunction](
         self, path: str, *, decimals: bool, concurrency: int, table: bool
-    ) -> Callable[[SQLFunction], SQLFunction]:
+    ) -> Callable[[F], F]:
         self._check_path(path)
         _check_concurrency(concurrency)
 
-        def register(function: SQLFunction) -> SQLFunction:
+        def register(function: F) -> F:
             route = _sql.route(function, table=table, decimals=decimals, concurrency=concurrency)
             self._add(path, route)
             return function

@@ -2,18 +2,16 @@
 
 from base64 import b64encode
 from collections.abc import Mapping
-from datetime import datetime, timedelta, timezone
-from typing import Any, Generic, TypeVar
+from datetime import UTC, datetime, timedelta
+from typing import Any
 
 from ._json import Codec, byte_length, quote
-
-S = TypeVar("S")
 
 MAX_TIMER_NAME = 128
 MAX_RESULTS = 10_000
 MAX_RESULT_BYTES = 16 << 20
 
-_EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
+_EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 _ENDED = "the function has returned, so its context can no longer be used; is an await missing?"
 
 
@@ -42,7 +40,7 @@ class Encoded(str):
     __slots__ = ()
 
 
-class Context(Generic[S]):
+class Context[S]:
     """Gives a function the state and the timers of the event's key, and takes its results.
 
     S is the type of the state, which is not checked. A context is valid until the function returns.

@@ -46,7 +46,7 @@ def _plain_encoder() -> Callable[[object], str]:
     try:
         make = vars(json.encoder)["c_make_encoder"]
         chunks = make(None, _refuse_value, quote, None, ":", ",", False, False, False)
-    except (KeyError, TypeError):
+    except KeyError, TypeError:
         return json.JSONEncoder(
             ensure_ascii=False, allow_nan=False, separators=(",", ":"), default=_refuse_value
         ).encode

@@ -1,11 +1,9 @@
 """Reads and checks the body of a call."""
 
 from base64 import b64decode
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 from ._json import Codec
-
-E = TypeVar("E")
 
 
 class CallError(Exception):
@@ -16,7 +14,7 @@ class CallError(Exception):
         self.status = status
 
 
-class Event(Generic[E]):
+class Event[E]:
     """A record or a timer. E is the type of a record's value, which is not checked."""
 
     __slots__ = ("_clock", "_fields", "_key_bytes", "key", "time", "timer", "value")
@@ -151,5 +149,5 @@ def _entry(fields: Any, raw: bool) -> Entry:
 def _from_base64(text: Any, problem: str) -> bytes:
     try:
         return b64decode(text, validate=True)
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         raise ValueError(problem) from None

@@ -22,7 +22,7 @@ SHUTDOWN_SECONDS = 20
 class _Handler(BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
     timeout = IDLE_SECONDS
-    server: "_Server"
+    server: _Server
 
     def do_POST(self) -> None:
         get = self.headers.get

@@ -139,9 +139,7 @@ class View:
                 return
             options["page"] = page.next
 
-    def follow(
-        self, where: Where | None = None, *, resume: str | None = None
-    ) -> Generator[Update, None, None]:
+    def follow(self, where: Where | None = None, *, resume: str | None = None) -> Generator[Update]:
         """Yield the matching rows, and then their changes.
 
         After a lost connection, follow logs a warning and continues without a gap.

@@ -2,7 +2,7 @@
 
 import time
 from collections.abc import Callable, Iterator
-from typing import Any, TypeVar
+from typing import Any
 
 from ._view_http import Endpoint, Query, ViewError, is_temporary
 
@@ -14,7 +14,6 @@ MIN_PAUSE, MAX_PAUSE = 0.01, 0.5
 SLOW_FAILURE, SILENT_TIME = 0.5, 30.0
 """A route counts as silent for SILENT_TIME seconds if a connection took SLOW_FAILURE to fail."""
 
-T = TypeVar("T")
 Event = tuple[str, str, Any]
 
 
@@ -69,7 +68,7 @@ class Instances:
         now = time.monotonic()
         self._preferred = next((i for i in following if self._silent_until[i] <= now), at)
 
-    def _fail_over(self, send: Callable[[Endpoint, float], T], left: float) -> T:
+    def _fail_over[T](self, send: Callable[[Endpoint, float], T], left: float) -> T:
         """Try each route in turn. After a 503, go on until no seconds are left."""
         deadline, pause = time.monotonic() + left, MIN_PAUSE
         at, rounds = self._preferred, 0

@@ -116,6 +116,6 @@ def _refusal(response: HTTPResponse) -> ViewError:
     try:
         body = json.loads(response.read(MAX_ERROR_BYTES))
         return ViewError(response.status, body.get("reason", ""), body["error"])
-    except (ValueError, AttributeError, KeyError):
+    except ValueError, AttributeError, KeyError:
         message = f"unexpected response {response.status}; is the url the http.listen of a job?"
         return ViewError(response.status, "", message)
