@@ -33,7 +33,7 @@ check_python() {
 	"$venv/bin/ruff" check -q --config sdk/ruff.toml sdk/python tests/bench/counters tests/real/registry "${programs[@]}"
 	"$venv/bin/ruff" format -q --diff --config sdk/ruff.toml sdk/python tests/bench/counters tests/real/registry "${programs[@]}"
 	for program in "${programs[@]}"; do
-		"$venv/bin/mypy" --strict --python-version 3.10 sdk/python/weir_sdk "$program"
+		"$venv/bin/mypy" --strict --python-version 3.15 sdk/python/weir_sdk "$program"
 	done
 	PYTHONPATH=$PWD/sdk/python "$venv/bin/python" -m unittest discover -s sdk/python/tests
 }
@@ -41,7 +41,7 @@ check_python() {
 check_typescript() {
 	node_tools
 	ln -s "$node/node_modules" node_modules
-	for project in sdk/typescript sdk/typescript/test admin/internal/page; do node_modules/.bin/tsc -p "$project"; done
+	for project in sdk/typescript sdk/typescript/test admin/internal/page; do node_modules/@typescript/native/bin/tsc -p "$project"; done
 	mv sdk/eslint.config.js .
 	node_modules/.bin/eslint sdk/typescript examples/carts admin/internal/page
 	node --test --test-reporter=dot sdk/typescript/test/dist/*.test.js

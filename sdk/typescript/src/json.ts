@@ -1,15 +1,11 @@
 // JSON that never rounds an integer, and refuses the values that JSON.stringify would change.
 
-import { randomUUID } from "node:crypto";
-
 const LONG_NUMBER = /[:,[]\s*-?\d{16}|^-?\d{16}/;
-const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 const INTEGER = /^-?\d+$/;
 
 /** Parses JSON. An integer beyond Number.MAX_SAFE_INTEGER becomes a bigint. */
 export function decode(text: string): unknown {
-  const value: unknown = JSON.parse(text);
-  return LONG_NUMBER.test(text) ? parseNumbers(text, isUnsafeInteger, BigInt) : value;
+  return LONG_NUMBER.test(text) ? parseNumbers(text, isUnsafeInteger, BigInt) : JSON.parse(text);
 }
 
 /** A number with a fraction or an exponent, as it was written. */
@@ -19,7 +15,6 @@ export class Digits {
 
 /** As decode, with Digits for each number that is not written as an integer. */
 export function decodeDigits(text: string): unknown {
-  JSON.parse(text); // it refuses a malformed number, which would become a valid string
   return parseNumbers(
     text,
     (token) => !INTEGER.test(token) || isUnsafeInteger(token),
@@ -31,21 +26,16 @@ function isUnsafeInteger(token: string): boolean {
   return INTEGER.test(token) && !Number.isSafeInteger(Number(token));
 }
 
-/** Parses valid JSON, and leaves the selected numbers to read. */
+/** Parses JSON, and leaves the selected numbers to read. */
 function parseNumbers(
   text: string,
   selects: (token: string) => boolean,
   read: (token: string) => unknown,
 ): unknown {
-  // A reviver in Node.js 20 cannot see a number's digits. So each such number becomes a string
-  // with a prefix that no input can contain.
-  const prefix = randomUUID();
-  const marked = text.replace(STRING_OR_NUMBER, (token) =>
-    !token.startsWith('"') && selects(token) ? `"${prefix}${token}"` : token,
-  );
-  return JSON.parse(marked, (_, v: unknown) =>
-    typeof v === "string" && v.startsWith(prefix) ? read(v.slice(prefix.length)) : v,
-  );
+  return JSON.parse(text, (_, value: unknown, context?: { source?: string }) => {
+    const token = typeof value === "number" ? context?.source : undefined;
+    return token !== undefined && selects(token) ? read(token) : value;
+  });
 }
 
 /** Reports whether the result of JSON.parse has a number that may be a rounded integer. */
