@@ -49,7 +49,7 @@ public class Handler {
     static Long changeOf(Event event) {
         try {
             return event.value().getAsJsonObject().get("change").getAsBigDecimal().longValueExact();
-        } catch (RuntimeException e) {
+        } catch (RuntimeException _) {
             return null;
         }
     }
@@ -73,7 +73,7 @@ public class Handler {
     static Call read(HttpExchange http) throws IOException {
         try {
             return GSON.fromJson(new String(http.getRequestBody().readNBytes(MAX_CALL_BYTES), UTF_8), Call.class);
-        } catch (JsonParseException e) {
+        } catch (JsonParseException _) {
             return null;
         }
     }
@@ -84,7 +84,7 @@ public class Handler {
         int port = Integer.parseInt(System.getenv().getOrDefault("SERVICE_PORT", "8080"));
         var server = HttpServer.create(new InetSocketAddress("127.0.0.1", port), 0);
         server.createContext("/stock", Handler::answer);
-        server.setExecutor(Executors.newFixedThreadPool(4));
+        server.setExecutor(Executors.newVirtualThreadPerTaskExecutor());
         server.start();
     }
 }
