@@ -49,9 +49,12 @@ bench-enrichment: kafka ## one more column from an expression, a topic, PostgreS
 bench-growth: ## how the CPU time of SQL jobs grows with their size; fails if ten times the size costs twenty times as much
 	$(GO) test -count=1 -timeout 30m -tags bench -v ./tests/bench/growth
 
+# Quix Streams needs a release of confluent-kafka that has no build for Python 3.15.
+QUIX_PYTHON = python$(shell cat tests/bench/counters/.python-version)
 QUIX_VERSION := 3.28.1
 bench-call: kafka ## a keyed count with aggregate, process, call to the Python SDK, and Quix Streams
-	python3 -m venv $(CACHE)/quix && $(CACHE)/quix/bin/pip install -q quixstreams==$(QUIX_VERSION)
+	cd tests/bench/counters && $(QUIX_PYTHON) -m venv --clear $(abspath $(CACHE))/quix
+	$(CACHE)/quix/bin/pip install -q quixstreams==$(QUIX_VERSION)
 	BENCH_PYTHON=$(CACHE)/quix/bin/python $(GO) test -count=1 -timeout 20m -tags bench -v -run TestCalls ./tests/bench
 
 GUARDED = $(shell grep -rl --include=*_test.go '^func BenchmarkGuard' . | xargs -n1 dirname | sort -u)
