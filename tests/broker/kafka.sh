@@ -51,19 +51,10 @@ ready_seconds=60
 
 # --- the broker's jars -------------------------------------------------------------------------------------------
 
-need() { # command, package
-	command -v "$1" >/dev/null && return
-	if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
-		echo "kafka.sh: installing $2" >&2
-		{ apt-get update -q && DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends "$2"; } >&2 ||
-			fail "apt-get could not install $2"
-	else
-		fail "$1 is missing: install Java 17 or newer and Maven (Debian, Ubuntu: apt-get install default-jre-headless maven)"
-	fi
-}
+need() { command -v "$1" >/dev/null || fail "$1 is missing: install Java 25 or newer and Maven 3.10"; }
 
 fetch() {
-	need java default-jre-headless
+	need java
 	[ -d "$lib" ] && archived && return
 	[ -z "${WEIR_BROKER_ARCHIVING:-}" ] || return 0
 	(
@@ -76,7 +67,7 @@ fetch() {
 archived() { [ -f "$archive" ] || [ "${WEIR_BROKER_ARCHIVE:-}" = no ]; }
 
 fetch_jars() {
-	need mvn maven
+	need mvn
 	echo "kafka.sh: fetching Apache Kafka $version into $lib" >&2
 	rm -rf "$lib.part"
 	MAVEN_OPTS="-XX:+UseSerialGC -XX:TieredStopAtLevel=1 ${MAVEN_OPTS:-}" mvn -q -B -f "$here/pom.xml" -Dkafka.version="$version" dependency:copy-dependencies -DoutputDirectory="$lib.part" >&2 ||

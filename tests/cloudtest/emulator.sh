@@ -6,8 +6,7 @@
 # Environment: WEIR_CACHE is the directory of downloads (default: .cache in the project).
 set -euo pipefail
 
-# Later releases of Azurite need a newer Node.js than 20.
-azurite=3.35.0
+azurite=3.38.0
 gcs=v1.56.1
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 cache=${WEIR_CACHE:-$here/../../.cache}

@@ -31,7 +31,7 @@ fail() {
 fetch_jars() (
 	flock 9
 	[ ! -d "$lib" ] || exit 0
-	command -v mvn >/dev/null || fail "mvn is missing: install Java 17 or newer and Maven"
+	command -v mvn >/dev/null || fail "mvn is missing: install Java 25 or newer and Maven 3.10"
 	echo "debezium.sh: fetching Kafka Connect and Debezium into $lib" >&2
 	rm -rf "$lib.part"
 	MAVEN_OPTS="${quick_java[*]} ${MAVEN_OPTS:-}" mvn -q -B -P "$profile" -f "$pom" dependency:copy-dependencies \

@@ -16,7 +16,7 @@ small_jvm=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1)
 (
 	flock 9
 	[ ! -d "$jars" ] || exit 0
-	echo "judge.sh: fetching Apache Iceberg into $jars; this needs Java 17 and Maven" >&2
+	echo "judge.sh: fetching Apache Iceberg into $jars; this needs Java 25 and Maven 3.10" >&2
 	rm -rf "$jars.part"
 	MAVEN_OPTS="${small_jvm[*]} ${MAVEN_OPTS:-}" mvn -q -B -f "$here/pom.xml" dependency:copy-dependencies \
 		-DoutputDirectory="$jars.part" >&2
@@ -25,7 +25,7 @@ small_jvm=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1)
 
 case ${1:-} in
 fetch) ;;
-serve) exec java "${small_jvm[@]}" -Xmx768m -cp "$jars/*" "$here/Judge.java" "${@:2}" ;;
+serve) exec java "${small_jvm[@]}" -Xmx768m --enable-native-access=ALL-UNNAMED -cp "$jars/*" "$here/Judge.java" "${@:2}" ;;
 *)
 	sed -n '2,/^set -/{/^set -/d;s/^# \{0,1\}//;p}' "${BASH_SOURCE[0]}"
 	exit 2

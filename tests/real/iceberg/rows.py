@@ -2,7 +2,7 @@
 
 The arguments are the table, and then the properties of its catalog as NAME=VALUE."""
 import sys
-from datetime import date, datetime, timedelta, timezone
+from datetime import UTC, date, datetime, timedelta
 
 import pyarrow.types as is_a
 from pyiceberg.catalog.rest import RestCatalog
@@ -22,7 +22,7 @@ def text(value, of):
     if isinstance(value, bytes):
         return "x" + value.hex()
     if is_a.is_timestamp(of):
-        since = value - datetime(1970, 1, 1, tzinfo=timezone.utc if of.tz else None)
+        since = value - datetime(1970, 1, 1, tzinfo=UTC if of.tz else None)
         return ("utc" if of.tz else "local") + str(since // MICROSECOND)
     if is_a.is_time(of):
         return f"time{(datetime.combine(date.min, value) - datetime.min) // MICROSECOND}"

@@ -26,7 +26,7 @@ fail() {
 fetch_registry() (
 	flock 9
 	[ ! -d "$app" ] || exit 0
-	command -v mvn >/dev/null || fail "mvn is missing: install Java 17 or newer and Maven"
+	command -v mvn >/dev/null || fail "mvn is missing: install Java 25 or newer and Maven 3.10"
 	echo "registry.sh: fetching Apicurio Registry $version into $app" >&2
 	rm -rf "$app.part"
 	mkdir "$app.part"
@@ -42,7 +42,7 @@ fetch_client() (
 	flock 9
 	[ ! -e "$venv/complete" ] || exit 0
 	echo "registry.sh: installing Confluent's Python client into $venv" >&2
-	python3 -m venv --clear --without-pip "$venv" || fail "install Python 3.11 or newer with its venv module"
+	python3 -m venv --clear --without-pip "$venv" || fail "install Python 3.15 or newer with its venv module"
 	# Installing pip takes almost as long as installing the client, so the system's pip goes first.
 	pip=(python3 -m pip --python "$venv/bin/python")
 	if ! "${pip[@]}" --version >/dev/null 2>&1; then

@@ -6,7 +6,7 @@ set -euo pipefail
 
 version=0.12.0
 cache=${WEIR_CACHE:-$(dirname "${BASH_SOURCE[0]}")/../../../../.cache}
-venv=$cache/pyiceberg-$version
+venv=$cache/pyiceberg-$version-$(python3 -c 'import sys; print(sys.implementation.cache_tag)')
 mkdir -p "$cache"
 (
 	flock 9
