@@ -33,8 +33,10 @@ function parseNumbers(
   read: (token: string) => unknown,
 ): unknown {
   return JSON.parse(text, (_, value: unknown, context?: { source?: string }) => {
-    const token = typeof value === "number" ? context?.source : undefined;
-    return token !== undefined && selects(token) ? read(token) : value;
+    if (typeof value !== "number") return value;
+    // An old Node.js hides the digits, and has already rounded the number.
+    if (context?.source === undefined) throw new Error("Weir's SDK needs Node.js 26 or newer");
+    return selects(context.source) ? read(context.source) : value;
   });
 }
 

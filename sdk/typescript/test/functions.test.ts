@@ -52,6 +52,17 @@ await test("only integers beyond the safe range are bigints", async () => {
   ]);
 });
 
+await test("a runtime that hides the digits of a number rounds no integer", async (t) => {
+  const parse = JSON.parse.bind(JSON);
+  t.mock.method(JSON, "parse", (text: string, revive?: (key: string, value: unknown) => unknown) =>
+    parse(text, revive && ((key: string, value: unknown) => revive(key, value))) as unknown,
+  );
+  const seen: unknown[] = [];
+  const answer = await run((_, event) => void seen.push(event.value), callOf(["9007199254740993"]));
+  assert.deepEqual(seen, []);
+  assert.match(answer, /needs Node.js 26/);
+});
+
 await test("random values pass through unchanged", async () => {
   let seed = 1;
   const random = (n: number): number => (seed = (seed * 48271) % 2147483647) % n;
