@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/cdproto/log"
@@ -53,16 +54,17 @@ func open(t *testing.T, url string) *browser {
 	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(tools.Path(t, "chromium")),
 		chromedp.DisableGPU, chromedp.Flag("disable-quic", true), chromedp.Flag("disable-component-update", true),
 		chromedp.Flag("no-proxy-server", true), chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"),
-		chromedp.Flag("no-sandbox", os.Geteuid() == 0), chromedp.WSURLReadTimeout(patience))
+		chromedp.Flag("no-sandbox", os.Geteuid() == 0), chromedp.StartTimeout(patience))
 	ctx, endProcess := chromedp.NewExecAllocator(context.Background(), options...)
-	ctx, closeTab := chromedp.NewContext(ctx, chromedp.WithErrorf(func(string, ...any) {})) // events of newer browsers
-	b := &browser{t: t, ctx: ctx}
+	b := &browser{t: t}
+	ctx, closeTab := chromedp.NewContext(ctx, chromedp.WithListener(b.observe),
+		chromedp.WithErrorf(func(string, ...any) {})) // events of newer browsers
+	b.ctx = ctx
 	t.Cleanup(func() {
 		closeTab()
 		endProcess()
 		b.verify()
 	})
-	chromedp.ListenTarget(ctx, b.observe)
 	b.resize(1440, 900)
 	b.scheme("light")
 	b.visit(url)
@@ -83,11 +85,11 @@ func (b *browser) observe(event any) {
 	defer b.mu.Unlock()
 	switch e := event.(type) {
 	case *runtime.EventExceptionThrown:
-		b.problems = append(b.problems, e.ExceptionDetails.Error())
+		b.problems = append(b.problems, (&chromedp.ExceptionError{ExceptionDetails: e.ExceptionDetails}).Error())
 	case *runtime.EventConsoleAPICalled:
 		b.problems = append(b.problems, "a call of console."+e.Type.String())
 	case *log.EventEntryAdded:
-		if e.Entry.Level == log.LevelError && (!b.offline || e.Entry.Source != log.SourceNetwork) {
+		if e.Entry.Level == log.EntryLevelError && (!b.offline || e.Entry.Source != log.EntrySourceNetwork) {
 			b.problems = append(b.problems, e.Entry.Text+" "+e.Entry.URL)
 		}
 	case *network.EventRequestWillBeSent:
@@ -116,18 +118,27 @@ func (b *browser) verify() {
 	}
 }
 
-func (b *browser) run(actions ...chromedp.Action) {
+func (b *browser) run[T any](action chromedp.Action[T]) T {
 	b.t.Helper()
-	if err := chromedp.Run(b.ctx, actions...); err != nil {
+	result, err := chromedp.Run(b.ctx, action)
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	return result
+}
+
+// call sends a command of the DevTools protocol to the page.
+func (b *browser) call[P, R any](command cdp.Command[P, R], parameters P) {
+	b.t.Helper()
+	if _, err := chromedp.Call(b.ctx, command, parameters); err != nil {
 		b.t.Fatal(err)
 	}
 }
 
 // eval returns the value of a JavaScript expression as a string.
-func (b *browser) eval(expression string) (text string) {
+func (b *browser) eval(expression string) string {
 	b.t.Helper()
-	b.run(chromedp.Evaluate("String("+expression+")", &text))
-	return text
+	return b.run(chromedp.Evaluate[string]("String(" + expression + ")"))
 }
 
 // await waits until the value of an expression matches a regular expression.
@@ -180,7 +191,8 @@ func (b *browser) press(keys string) {
 // submit enters a text into the focused field, and presses Enter.
 func (b *browser) submit(text string) {
 	b.t.Helper()
-	b.run(input.InsertText(text), chromedp.KeyEvent(kb.Enter))
+	b.call(input.InsertText, input.InsertTextParams{Text: text})
+	b.press(kb.Enter)
 }
 
 func (b *browser) resize(width, height int64) {
@@ -190,8 +202,9 @@ func (b *browser) resize(width, height int64) {
 
 func (b *browser) scheme(name string) {
 	b.t.Helper()
-	b.run(emulation.SetEmulatedMedia().
-		WithFeatures([]*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: name}}))
+	b.call(emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{
+		Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: name}},
+	})
 }
 
 // inspect checks the contrast of all text in both colour schemes, and takes the screenshots.
@@ -216,8 +229,7 @@ func (b *browser) screenshot(name string) {
 	if dir == "" {
 		return
 	}
-	var png []byte
-	b.run(chromedp.FullScreenshot(&png, 100))
+	png := b.run(chromedp.FullScreenshot(100))
 	if err := os.WriteFile(filepath.Join(dir, name+".png"), png, 0o600); err != nil {
 		b.t.Fatal(err)
 	}

@@ -51,7 +51,7 @@ func (b *browser) awaitReload(cause func()) {
 	ctx, cancel := context.WithTimeout(b.ctx, patience)
 	defer cancel()
 	if _, err := chromedp.RunResponse(ctx,
-		chromedp.ActionFunc(func(context.Context) error { cause(); return nil })); err != nil {
+		chromedp.Func(func(context.Context, *chromedp.Target) error { cause(); return nil })); err != nil {
 		b.t.Fatalf("the page has not reloaded itself: %v", err)
 	}
 }
