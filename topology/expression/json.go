@@ -7,6 +7,7 @@ import (
 	"github.com/expr-lang/expr/ast"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/formats/stablejson"
 	"github.com/weirstream/weir/topology/row"
 )
 
@@ -71,8 +72,17 @@ func read(x any, box func(row.Value) (any, error)) (any, error) {
 	return box(v)
 }
 
-// named gives the maps in params[0] string keys, so that toJSON can encode them.
-func named(params ...any) (any, error) { return row.Named(params[0]) }
+// named encodes params[0] with string keys in its maps, so that toJSON only has to indent it.
+func named(params ...any) (any, error) {
+	x, err := row.Named(params[0])
+	if err != nil {
+		return nil, err
+	}
+	if text, err := stablejson.Marshal(x); err == nil {
+		return json.RawMessage(text), nil
+	}
+	return x, nil // toJSON fails too, and reports the error under its own name
+}
 
 // list replaces the nil that concat returns for an empty list, which would become a tombstone.
 func list(params ...any) (any, error) {

@@ -2,7 +2,6 @@ package expression
 
 import (
 	"bytes"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,6 +9,7 @@ import (
 	"github.com/expr-lang/expr/ast"
 
 	"github.com/weirstream/weir/internal/contracts/implied"
+	"github.com/weirstream/weir/internal/formats/stablejson"
 	"github.com/weirstream/weir/internal/report/nearest"
 	"github.com/weirstream/weir/internal/sql/bind"
 	"github.com/weirstream/weir/internal/sql/expr"
@@ -183,7 +183,7 @@ func (s *Scope) sqlReader(e *expr.Expr) (read evaluator) {
 		read = func(f *Frame) (row.Value, error) { return row.FromJSON(sqleval.BinaryHeaders(f.record)) }
 	case attributeOf(e) == expr.Headers:
 		read = func(f *Frame) (row.Value, error) {
-			text, _ := json.Marshal(headers(f.record)) // a map of strings always has a JSON form
+			text, _ := stablejson.Marshal(headers(f.record)) // a map of strings always has a JSON form
 			return row.FromJSON(text)
 		}
 	case expr.IsKafkaTimestamp(e):

@@ -2,10 +2,10 @@ package row
 
 import (
 	"bytes"
-	"encoding/json"
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/formats/stablejson"
 	"github.com/weirstream/weir/topology/internal/eval/decimal"
 )
 
@@ -116,6 +116,6 @@ func appendCanonicalString(dst, text []byte) []byte {
 	if !slices.ContainsFunc(text, mayBeEscaped) {
 		return append(append(append(dst, '"'), text...), '"')
 	}
-	quoted, _ := json.Marshal(string(text)) // a string cannot fail
+	quoted, _ := stablejson.Marshal(string(text)) // a string cannot fail
 	return append(dst, quoted...)
 }

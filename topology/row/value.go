@@ -17,6 +17,7 @@ import (
 	"unsafe"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/formats/stablejson"
 	"github.com/weirstream/weir/topology/internal/eval/digits"
 )
 
@@ -243,7 +244,7 @@ func FromGo(x any) (Value, error) {
 	if err != nil {
 		return Value{}, err
 	}
-	text, err := json.Marshal(x)
+	text, err := stablejson.Marshal(x)
 	if err != nil {
 		return Value{}, fmt.Errorf("the result cannot be written as JSON: %w", err)
 	}

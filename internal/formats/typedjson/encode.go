@@ -6,6 +6,8 @@ import (
 	"reflect"
 	"slices"
 	"strconv"
+
+	"github.com/weirstream/weir/internal/formats/stablejson"
 )
 
 // Encoder encodes values as a json.Encoder without HTML escaping does. It belongs to one goroutine.
@@ -50,8 +52,14 @@ func (s *standardEncoder) Write(text []byte) (int, error) {
 func (s *standardEncoder) append(dst []byte, value any) ([]byte, error) {
 	s.dst = dst
 	err := s.json.Encode(value)
-	dst, s.dst = s.dst, nil
-	return bytes.TrimSuffix(dst, []byte("\n")), err
+	written := s.dst
+	s.dst = nil
+	if err == nil && stablejson.MayDiffer(written[len(dst):]) {
+		var text []byte
+		text, err = stablejson.Rewrite(value, false)
+		return append(dst, text...), err
+	}
+	return bytes.TrimSuffix(written, []byte("\n")), err
 }
 
 func (s *standardEncoder) appendValue(dst []byte, v reflect.Value) ([]byte, error) {

@@ -1,7 +1,6 @@
 package decode
 
 import (
-	"encoding/json"
 	"maps"
 	"slices"
 	"strconv"
@@ -9,6 +8,7 @@ import (
 	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/formats/stablejson"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/connect/schemas"
@@ -182,6 +182,6 @@ func (o *Operator) appendAttribute(dst []byte, r *record.Record, attribute strin
 	for _, h := range record.PublicHeaders(r.Headers) {
 		headers[string(h.Key)] = string(h.Value)
 	}
-	text, _ := json.Marshal(headers) // a map of strings always has a JSON form
+	text, _ := stablejson.Marshal(headers) // a map of strings always has a JSON form
 	return append(dst, text...)
 }

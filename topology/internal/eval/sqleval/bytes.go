@@ -4,11 +4,11 @@ import (
 	"bytes"
 	"encoding/base64"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/fixedwidth"
+	"github.com/weirstream/weir/internal/formats/stablejson"
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/record"
@@ -124,6 +124,6 @@ func BinaryHeaders(r *record.Record) []byte {
 		values[string(h.Key)] = h.Value
 	}
 
-	text, _ := json.Marshal(values) // such a map always has a JSON form
+	text, _ := stablejson.Marshal(values) // such a map always has a JSON form
 	return text
 }

@@ -2,10 +2,10 @@ package typed
 
 import (
 	"bytes"
-	"encoding/json"
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/formats/stablejson"
 	"github.com/weirstream/weir/topology/internal/eval/digits"
 	"github.com/weirstream/weir/topology/row"
 )
@@ -125,7 +125,7 @@ func (r *Register) AppendJSON(dst []byte) ([]byte, error) {
 // to write <, > and & as \u escapes.
 func appendString(dst, text []byte) []byte {
 	if !lazyjson.IsPlain(text) {
-		quoted, _ := json.Marshal(string(text)) // a string cannot fail
+		quoted, _ := stablejson.Marshal(string(text)) // a string cannot fail
 		return append(dst, quoted...)
 	}
 	const hex = "0123456789abcdef"
