@@ -137,6 +137,9 @@ linters:
       # A table or a script of steps reads better whole, and a helper may be called with one value only.
       - path: (_test\.go|^tests/|test/[a-z]+\.go$)
         linters: [gocyclo, unparam, noctx]
+      # Stored state has values in S2, whose successor has another format. The sorter uses the same codec.
+      - linters: [staticcheck]
+        text: 'SA1019: .*compress/s2\.'
       # A proper name keeps its capital.
       - linters: [staticcheck]
         text: ST1005

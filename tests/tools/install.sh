@@ -4,7 +4,7 @@
 #   tests/tools/install.sh helm kubectl
 #
 # With micromamba, a pinned version from conda-forge goes into the cache. Without micromamba, the
-# program must be on the PATH, except for golangci-lint, which Go then compiles.
+# program must be on the PATH. Go compiles golangci-lint.
 # Chromium, MariaDB, Prometheus, PgBouncer, QEMU and the container runtime come from the PATH or from Debian.
 #
 # Environment: WEIR_CACHE is the directory of downloads (default: .cache in the project).
@@ -62,16 +62,14 @@ from_debian() {
 	echo "$prefix/usr/${3:-bin}/$1"
 }
 
-# linter needs only Go. Without micromamba, it compiles the same version, which takes minutes.
+# linter compiles golangci-lint, which refuses a module for a newer Go than its own.
 linter() {
 	local prefix=$tools/golangci-lint-$1
-	if [ -e "$prefix.done" ] || command -v micromamba >/dev/null; then
-		from_conda golangci-lint golangci-lint "$1"
-		return
+	if [ ! -e "$prefix.done" ]; then
+		echo "install.sh: compiling golangci-lint $1" >&2
+		GOBIN=$prefix/bin go install -ldflags=-s "github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v$1" >&2
+		touch "$prefix.done"
 	fi
-	echo "install.sh: compiling golangci-lint $1" >&2
-	GOBIN=$prefix/bin go install "github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v$1" >&2
-	touch "$prefix.done"
 	echo "$prefix/bin/golangci-lint"
 }
 
@@ -100,7 +98,7 @@ for program; do
 	crane) from_conda "$program" crane 0.21.6 ;;
 	docker-compose) from_conda "$program" docker-compose 5.5.1 ;;
 	etcd) from_conda "$program" etcd 3.4.16 ;;
-	golangci-lint) linter 2.12.2 ;;
+	golangci-lint) linter 2.16.0 ;;
 	goreleaser) from_conda "$program" goreleaser 2.11.2 ;;
 	helm) from_conda "$program" kubernetes-helm 4.2.0 ;;
 	helm-3) from_conda helm kubernetes-helm 3.19.0 ;;

@@ -185,7 +185,7 @@ func (w *valueWatch) noteNumber(n int64) {
 // timestamp that is a number, and descends into the elements or the watched members of anything
 // nested. It ignores a text that does not fit the type.
 func (w *valueWatch) search(text []byte) {
-	element := func(text []byte) error { //nolint:unparam // lazyjson.Elements needs this signature
+	element := func(text []byte) error {
 		w.parts[0].search(text)
 		return nil
 	}

@@ -56,7 +56,7 @@ func awaitSchemas(ctx context.Context, c *config.Config, settings *sidecar.Setti
 	end, err := job.serve(ctx, c, stop, settings.Logger)
 	if err != nil {
 		stop()
-		<-loaded // the load was stopped because of err
+		<-loaded //nolint:errcheck // the load was stopped because of err
 		return err
 	}
 	defer end()

@@ -17,8 +17,8 @@ func TestTheNamesOfTopicsStayTheSame(t *testing.T) {
 	table := dblookup.Options{Name: postgres.Name{Table: "t"}, Columns: []schema.Field{{Name: "id"}}}
 
 	for description, in := range map[string]Input{
-		`rows ["{}"] key []`:                                                         {Rows: []string{"{}"}},
-		`rows [] key ["id"] table "" "t" "id" source "a"`:                            {Table: &table, Key: []string{"id"}},
+		`rows ["{}"] key []`:                              {Rows: []string{"{}"}},
+		`rows [] key ["id"] table "" "t" "id" source "a"`: {Table: &table, Key: []string{"id"}},
 		`rows [] key [] path "p" [] csv ';' "" false false true "s" true source "a"`: {Files: &Files{Path: "p", Layout: csv}},
 	} {
 		want := fmt.Sprintf("shop-weir-fill-%.6x", sha256.Sum256([]byte(description)))

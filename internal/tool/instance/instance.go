@@ -95,7 +95,7 @@ func (i *Instance) Kill() error {
 	if err := syscall.Kill(-i.Pid(), syscall.SIGKILL); err != nil && !errors.Is(err, syscall.ESRCH) {
 		return fmt.Errorf("killing the instance: %w", err)
 	}
-	<-i.exited // it was killed
+	<-i.exited //nolint:errcheck // it was killed
 	i.exited = nil
 	return nil
 }

@@ -141,7 +141,7 @@ func (c *cluster) measure(stdout *bytes.Buffer, args ...string) {
 		select {
 		case <-tick:
 			peak = max(peak, proc.PeakMB(cmd.Process.Pid))
-		case <-ended: // the caller checks the output
+		case <-ended: //nolint:errcheck // the caller checks the output
 			ended = nil
 		}
 	}

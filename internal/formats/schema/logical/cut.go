@@ -14,7 +14,7 @@ import (
 // keeps milliseconds. value is JSON without surrounding space. CutTimes reports whether it has
 // changed a digit.
 func CutTimes(value []byte, t *schema.Type) (changed bool) {
-	visit := func(name, part []byte) error { //nolint:unparam // lazyjson.Members needs this signature
+	visit := func(name, part []byte) error {
 		inner := t.Element
 		if t.Kind == schema.Record {
 			inner = t.Field(string(name))

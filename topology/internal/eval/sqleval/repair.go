@@ -82,7 +82,7 @@ func (r *Repairer) Keeps(text []byte, fields *lazyjson.Lister) bool {
 // same as those of Repair. It copies the text between the repaired entries unchanged.
 func (r *Repairer) repairEntries(text []byte) (repaired []byte, reason error) {
 	copied := 0
-	visit := func(name, entry []byte) error { //nolint:unparam // lazyjson.Members needs this signature
+	visit := func(name, entry []byte) error {
 		inner := cmp.Or(r.element, r.members[string(name)])
 		if inner == nil {
 			return nil

@@ -294,7 +294,7 @@ func testRestoreGetsItsLocks(t *testing.T, db database) {
 	go func() { ended <- d.add("", `{"n":1}`).try() }()
 	db.Await("SELECT count(*) FROM pg_locks WHERE relation = 'weir_offsets'::regclass AND NOT granted", "1")
 	run("LOCK t NOWAIT; COMMIT")
-	<-ended
+	<-ended //nolint:errcheck // the next try must succeed, whether this one did or not
 	d.succeeds()
 	wantRows(t, db, "TABLE t", "1")
 }
