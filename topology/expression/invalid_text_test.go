@@ -13,10 +13,10 @@ func TestJSONOfInvalidUTF8KeepsItsBytes(t *testing.T) {
 		Headers: []record.Header{{Key: []byte("name"), Value: []byte("M\xfc")}},
 	}
 	for source, want := range map[string][2]string{
-		`headers`:         {`{"name":"M\ufffd"}`, "{\"name\":\"M\ufffd\"}"},
+		`headers`:                {`{"name":"M\ufffd"}`, "{\"name\":\"M\ufffd\"}"},
 		`[headers.name, 1]`:      {`["M\ufffd",1]`, "[\"M\ufffd\",1]"},
 		`{name: headers.name}`:   {`{"name":"M\ufffd"}`, "{\"name\":\"M\ufffd\"}"},
-		`[headers.name]`:  {`["M\ufffd"]`, "[\"M\ufffd\"]"},
+		`[headers.name]`:         {`["M\ufffd"]`, "[\"M\ufffd\"]"},
 		`toJSON(headers.name)`:   {`"\"M\\ufffd\""`, `"\"M\\ufffd\""`},
 		`toJSON([headers.name])`: {`"[\n  \"M\\ufffd\"\n]"`, `"[\n  \"M\\ufffd\"\n]"`},
 	} {

@@ -21,19 +21,37 @@ import (
 // Marshal is json.Marshal, with an escape sequence for each byte of invalid UTF-8.
 func Marshal(value any) ([]byte, error) {
 	text, err := json.Marshal(value)
-	if err != nil || !MayDiffer(text) {
-		return text, err
+	if err != nil {
+		return nil, err
 	}
-	return Rewrite(value, true)
+	return Respell(value, text, true), nil
 }
 
-// MayDiffer reports whether a result of encoding/json may have replaced invalid UTF-8.
-func MayDiffer(text []byte) bool { return bytes.Contains(text, []byte(string(utf8.RuneError))) }
+// The two spellings of the replacement character.
+var character, escaped = []byte("\ufffd"), []byte(`\ufffd`)
 
-// Rewrite encodes a value for which MayDiffer is true. It is much slower than encoding/json.
-func Rewrite(value any, escapeHTML bool) ([]byte, error) {
-	return jsonv2.Marshal(value, json.DefaultOptionsV1(), jsontext.EscapeForHTML(escapeHTML), invalidStrings)
+// Respell takes the text that encoding/json has written for a value, and returns it in the former
+// spelling. It returns text itself for two rare kinds of struct fields, whose meaning it would not
+// keep: one with the option "string", and an embedded one that has a tag and is not exported.
+func Respell(value any, text []byte, escapeHTML bool) (respelled []byte) {
+	if !bytes.Contains(text, character) {
+		return text
+	}
+	defer func() {
+		if recover() != nil { // the library cannot pass an unexported field to writeInvalid
+			respelled = text
+		}
+	}()
+
+	// Only the value tells an invalid byte from a real U+FFFD, so it is encoded again.
+	respelled, err := jsonv2.Marshal(value, json.DefaultOptionsV1(), jsontext.EscapeForHTML(escapeHTML), invalidStrings)
+	if err != nil || !bytes.Equal(unescaped(respelled), unescaped(text)) {
+		return text
+	}
+	return respelled
 }
+
+func unescaped(text []byte) []byte { return bytes.ReplaceAll(text, escaped, character) }
 
 var invalidStrings = jsonv2.WithMarshalers(jsonv2.MarshalToFunc(writeInvalid))
 
@@ -79,14 +97,14 @@ func writeMap(encoder *jsontext.Encoder, object reflect.Value) error {
 // quote returns a JSON string, and leaves the escapes for HTML and JavaScript to the encoder.
 func quote(text string) []byte {
 	quoted := []byte{'"'}
-	var character []byte
+	var one []byte
 	for len(text) > 0 {
 		_, size := utf8.DecodeRuneInString(text)
 		var invalid error
-		if character, invalid = jsontext.AppendQuote(character[:0], text[:size]); invalid != nil {
-			quoted = append(quoted, `\ufffd`...)
+		if one, invalid = jsontext.AppendQuote(one[:0], text[:size]); invalid != nil {
+			quoted = append(quoted, escaped...)
 		} else {
-			quoted = append(quoted, character[1:len(character)-1]...)
+			quoted = append(quoted, one[1:len(one)-1]...)
 		}
 		text = text[size:]
 	}

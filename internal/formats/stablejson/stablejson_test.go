@@ -28,3 +28,19 @@ func TestInvalidUTF8KeepsItsSpelling(t *testing.T) {
 		}
 	}
 }
+
+func TestRareFieldsKeepTheirMeaning(t *testing.T) {
+	type address struct{ City string }
+	type embedding struct {
+		address `json:"address"`
+	}
+	type quoting struct {
+		Name string `json:"name,string"`
+	}
+	for _, value := range []any{embedding{address{"M\ufffdnchen"}}, quoting{"M\xfc"}} {
+		want, _ := json.Marshal(value)
+		if got, err := Marshal(value); err != nil || string(got) != string(want) {
+			t.Errorf("%+q gives %s, want %s; error: %v", value, got, want, err)
+		}
+	}
+}

@@ -52,14 +52,12 @@ func (s *standardEncoder) Write(text []byte) (int, error) {
 func (s *standardEncoder) append(dst []byte, value any) ([]byte, error) {
 	s.dst = dst
 	err := s.json.Encode(value)
-	written := s.dst
-	s.dst = nil
-	if err == nil && stablejson.MayDiffer(written[len(dst):]) {
-		var text []byte
-		text, err = stablejson.Rewrite(value, false)
-		return append(dst, text...), err
+	written := bytes.TrimSuffix(s.dst[len(dst):], []byte("\n"))
+	dst, s.dst = s.dst[:len(dst)], nil
+	if err != nil {
+		return dst, err
 	}
-	return bytes.TrimSuffix(written, []byte("\n")), err
+	return append(dst, stablejson.Respell(value, written, false)...), nil
 }
 
 func (s *standardEncoder) appendValue(dst []byte, v reflect.Value) ([]byte, error) {
