@@ -197,7 +197,7 @@ sinks:
 	saved, err := job.Save()
 	must(t, err)
 
-	saved.Blueprint = strings.NewReplacer(`"plan_version":5,`, "", `"form":3`, `"form":1`).Replace(saved.Blueprint)
+	saved.Blueprint = strings.NewReplacer(`"plan_version":6,`, "", `"form":3`, `"form":1`).Replace(saved.Blueprint)
 	must(t, job.Restore(saved, job.Options()))
 	if got := job.Shortcuts(); len(got) != 1 {
 		t.Errorf("the job continues with the shortcuts %q, want one", got)

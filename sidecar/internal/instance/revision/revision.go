@@ -23,16 +23,15 @@ func Of(s *settings.Settings) (string, error) {
 	return Short(sum), nil
 }
 
-// Earlier returns the revisions that the releases fd4853a, 28af074, be179e9 and 8cafa16 give to the
-// pipeline in s, provided that they plan the same steps. The result is empty if Of fails. Those
-// releases are named by their commits, and have the plan versions 1 to 4. After an upgrade, callers
-// use the result to recognize a revision that such a release has stored as that of the same
-// pipeline.
+// Earlier returns the revisions that binaries with the plan versions 1 to 5 give to the pipeline in
+// s, provided that they plan the same steps. The result is empty if Of fails. After an upgrade,
+// callers use the result to recognize a stored revision as that of the same pipeline.
 func Earlier(s *settings.Settings) (revisions []string) {
 	for _, ofPlan := range []planDigest{
 		plans.DigestInVersion1, withNettedSinks(plans.DigestInVersion(2)),
 		withNettedSinks(withProvisionalSinks(plans.DigestInVersion(3))),
 		withNettedSinks(withProvisionalSinks(plans.DigestInVersion(4))),
+		withNettedSinks(withProvisionalSinks(plans.DigestInVersion(5))),
 	} {
 		sum, err := digestWith(s, ofPlan)
 		if err != nil {

@@ -389,7 +389,7 @@ func declaredTimes(g *dag.Graph) (times map[string]string) {
 }
 
 // Version is the plan version that Text writes. Package released has the table of all versions.
-const Version = 5
+const Version = 6
 
 // document is the form in which a Blueprint is stored.
 type document struct {

@@ -24,9 +24,9 @@ func TestTheTableEndsWithTheCurrentVersion(t *testing.T) {
 	}
 }
 
-func TestEarlierVersionsBecomeVersion5(t *testing.T) {
-	want := bytes.ReplaceAll(golden(t, "plan-5.json"), []byte("\n"), nil)
-	for _, name := range []string{"plan-0.json", "plan-1.json", "plan-2.json", "plan-3.json", "plan-4.json"} {
+func TestEarlierVersionsBecomeVersion6(t *testing.T) {
+	want := bytes.ReplaceAll(golden(t, "plan-6.json"), []byte("\n"), nil)
+	for _, name := range []string{"plan-0.json", "plan-1.json", "plan-2.json", "plan-3.json", "plan-4.json", "plan-5.json"} {
 		if got, err := inCurrentVersion(golden(t, name)); err != nil || !bytes.Equal(got, want) {
 			t.Errorf("%s: got %s, %v\nwant %s", name, got, err, want)
 		}

@@ -82,7 +82,10 @@ var versions = [...]version{
 	//   - migrate/rules/stored_rows_were_not_rejected.go refuses a table with NaN or an infinity.
 	4: {},
 
-	// The current version. A DOUBLE in a record or an accumulator can be NaN or infinite. The
-	// tables of sources and joins squeeze each row that they write (runtime/stage/squeezed.go).
+	// Release 34b37b9. A DOUBLE in a record or an accumulator can be NaN or infinite. The tables of
+	// sources and joins squeeze each row that they write (runtime/stage/squeezed.go).
 	5: {},
+
+	// The current version. docs/internals/formats.md lists what it adds.
+	6: {},
 }
