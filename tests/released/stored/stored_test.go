@@ -39,7 +39,7 @@ func TestStoredJobsContinue(t *testing.T) {
 
 // TestEachReleaseHasItsFixtures requires that a release has all fixtures of its predecessor.
 func TestEachReleaseHasItsFixtures(t *testing.T) {
-	const known = 8 // the releases up to 8cafa16
+	const known = 9 // the releases up to 34b37b9
 	all := releases(t)
 	if len(all) < known {
 		t.Errorf("testdata has %d releases, want at least %d", len(all), known)
