@@ -27,9 +27,9 @@ func (c *Channel) SendWatermark(w record.Watermark) {
 	c.wakeReceiver()
 }
 
-// maxWatermark is the most bytes that a watermark takes in a frame: one byte of flags and ten
+// maxWatermark is the most bytes that a watermark takes in a frame: one byte of flags and eleven
 // numbers. It excludes the list Leads, whose length varies; see appendWatermark.
-const maxWatermark = 1 + 10*binary.MaxVarintLen64
+const maxWatermark = 1 + 11*binary.MaxVarintLen64
 
 // The flags of a watermark. loadingFlag encodes Watermark.Loading, which is true while a table
 // upstream is still reading its initial rows. roundsLoadingFlag encodes Rounds.Loading, which tells
@@ -43,8 +43,8 @@ const (
 	firstUnknownFlag
 )
 
-// appendWatermark encodes w: the flags, the two times of w itself, the six times of its Front, then
-// its Rounds and its Leads if it has any. Package record defines them. Front tells how far the
+// appendWatermark encodes w: the flags, the two times of w itself, the seven times of its Front,
+// then its Rounds and its Leads if it has any. Package record defines them. Front tells how far the
 // records in Kafka have been read. Rounds tells how far the tables of lookups have been read. Leads
 // tell other subtasks how far the sources of this one are.
 func appendWatermark(to []byte, w record.Watermark) []byte {
@@ -60,7 +60,8 @@ func appendWatermark(to []byte, w record.Watermark) []byte {
 	}
 	to = append(to, flags)
 	f := &w.Front
-	for _, t := range [...]int64{w.Time, w.Greatest, f.Read, f.Settled, f.Released, f.Greatest, f.Current, f.Written} {
+	times := [...]int64{w.Time, w.Greatest, f.Read, f.Settled, f.Released, f.Greatest, f.Current, f.Written, f.Reached}
+	for _, t := range times {
 		to = binary.AppendVarint(to, t)
 	}
 	if flags&roundsFlag != 0 {
@@ -85,7 +86,7 @@ func decodeWatermark(body []byte) (record.Watermark, error) {
 	w := record.Watermark{Loading: flags&loadingFlag != 0, Time: d.varint(), Greatest: d.varint()}
 	w.Front = record.Front{
 		Read: d.varint(), Settled: d.varint(), Released: d.varint(), Greatest: d.varint(), Current: d.varint(),
-		Written: d.varint(),
+		Written: d.varint(), Reached: d.varint(),
 	}
 	if flags&roundsFlag != 0 {
 		w.Rounds = record.Rounds{Passed: d.varint(), Joined: d.varint()}

@@ -25,6 +25,9 @@ type Front struct {
 	// Written is the Kafka timestamp that the slowest partition has reached, or the earliest one that
 	// an operator still holds. It is NoTime until each partition with unread records has delivered one.
 	Written int64
+	// Reached is a wall-clock time. The job has read all records that the partitions of a table had
+	// at that time. Only the step that stores the table uses it, and passes on EndOfTime.
+	Reached int64
 	// Deprecated: Lags is always zero.
 	Lags Lags
 }
@@ -40,14 +43,17 @@ const FarFuture = 26 * 60 * 60 * 1000
 
 // NoFront returns the front of an input of which nothing is known yet.
 func NoFront() Front {
-	return Front{Read: NoTime, Settled: NoTime, Released: NoTime, Greatest: NoTime, Current: NoTime, Written: NoTime}
+	return Front{
+		Read: NoTime, Settled: NoTime, Released: NoTime, Greatest: NoTime, Current: NoTime, Written: NoTime,
+		Reached: NoTime,
+	}
 }
 
 // LastFront returns the front of an input that holds no other input back.
 func LastFront() Front {
 	return Front{
 		Read: EndOfTime, Settled: EndOfTime, Released: EndOfTime, Greatest: NoTime, Current: EndOfTime,
-		Written: EndOfTime,
+		Written: EndOfTime, Reached: EndOfTime,
 	}
 }
 
@@ -56,6 +62,7 @@ func (f Front) Raise(next Front) Front {
 	return Front{
 		Read: max(f.Read, next.Read), Settled: max(f.Settled, next.Settled), Released: max(f.Released, next.Released),
 		Greatest: max(f.Greatest, next.Greatest), Current: next.Current, Written: next.Written,
+		Reached: max(f.Reached, next.Reached),
 	}
 }
 

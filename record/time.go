@@ -161,6 +161,7 @@ func (w *Watermark) Lower(other *Watermark) {
 	f.Greatest = max(f.Greatest, g.Greatest)
 	f.Current = min(f.Current, g.Current)
 	f.Written = min(f.Written, g.Written)
+	f.Reached = min(f.Reached, g.Reached)
 }
 
 // Raise returns w after the same input has reported next. A watermark never falls.

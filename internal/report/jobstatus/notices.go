@@ -224,8 +224,7 @@ func (s *Status) explainInputNotice(n Notice, cause notice.Cause, subject string
 			"remove the sink's key, or compute it from the record's key.", subject, counted(n.Count, "tombstone"))
 	case notice.KeyMoved:
 		return fmt.Sprintf("%s read %s whose key is also in another partition, as happens after partitions are added. "+
-			"The later Kafka timestamp wins, but a deleted row can come back. If the topic has tombstones, set sources.%s.time "+
-			"to {disorder: 5s}, and "+runRebuild, subject, records, stepname.Owner(n.Node))
+			"The later Kafka timestamp wins, so the clocks of the producers must agree.", subject, records)
 	}
 	return s.explainSinkNotice(n, cause, subject)
 }

@@ -132,7 +132,4 @@ var sqlNotices = map[notice.Cause]string{
 		`Give the column a numeric type, or use CAST.`,
 	notice.DeleteDropped: "%s dropped %s without a value, whose rows stay in the database. " +
 		"Such a tombstone lacks the columns of the PRIMARY KEY. Read the topic with 'upsert-kafka' to apply deletes.",
-	notice.KeyMoved: "%s read %s whose key is also in another partition, as happens after partitions are added. " +
-		"The later Kafka timestamp wins, but a deleted row can come back. If the topic has tombstones, " +
-		"copy it to a new topic, let the table read the copy, and " + runRebuild,
 }

@@ -74,8 +74,8 @@ type Clock struct {
 	// change. moved is the time of the stopwatch at the last batch or change of a watermark.
 	tick  time.Duration
 	moved time.Time
-	// bounded is true if the input ends; see Bound.
-	bounded bool
+	// bounded is true if the input ends; see Bound. hasCut is true after StopAt.
+	bounded, hasCut bool
 	// published is when publish last stored status, on the wall clock.
 	published time.Time
 	status    atomic.Pointer[[]SourceStatus]
@@ -443,7 +443,7 @@ func (c *Clock) look(p *partition, wall, watch time.Time) {
 	// offsets hold no records, as with transaction markers.
 	p.offset = max(p.offset, p.clock.InitialEnd, p.startEnd)
 	fetched := watch.Add(p.caughtUp.Sub(wall))
-	p.reach.raise(instant{p.caughtUp, fetched})
+	p.reach.noteComplete(instant{p.caughtUp, fetched})
 	if fetched.After(p.quiet.checked) {
 		p.quiet.extend(fetched, seen)
 		p.counted += seen
@@ -486,6 +486,7 @@ func (c *Clock) update(p *partition, now instant) {
 	}
 	p.updateFront(now, c.opts.Feed)
 	w := record.Watermark{Time: p.watermark(), Loading: p.loading(), Greatest: record.NoTime, Front: p.front}
+	w.Front.Reached = c.reached(p)
 	if p.finished && s.timed() { // periodic timers end at the greatest event time of a bounded input
 		w.Greatest = p.clock.Greatest
 	}

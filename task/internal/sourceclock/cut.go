@@ -47,6 +47,7 @@ func (e *cutEnd) allows(watermark int64) bool {
 //
 // active lists the partitions that still get records at an interim cut. It is empty otherwise.
 func (c *Clock) StopAt(cut, active []record.Position) {
+	c.hasCut = true
 	clocks := newStoredClocks(cut, nil).clocks
 	actives := newStoredClocks(active, nil).clocks
 	for _, p := range c.partitions {

@@ -85,6 +85,8 @@ type instant struct{ wall, watch time.Time }
 // moment at which an end offset became known therefore counts too, once that offset is reached.
 type reach struct {
 	instant
+	// complete is the same moment on the wall clock, but does not pass an open transaction.
+	complete time.Time
 	// goal is an end offset that has yet to be reached, or 0. goalSeen is when it became known.
 	goal     int64
 	goalSeen instant
@@ -97,6 +99,14 @@ type reach struct {
 func (r *reach) raise(to instant) {
 	if !to.watch.Before(r.watch) {
 		r.instant = to
+	}
+}
+
+// noteComplete notes that the partition has delivered all records that it had at a moment.
+func (r *reach) noteComplete(at instant) {
+	r.raise(at)
+	if at.wall.After(r.complete) {
+		r.complete = at.wall
 	}
 }
 
@@ -115,7 +125,7 @@ func (r *reach) noteRead(offset, end int64) {
 		r.counted = end
 	}
 	if r.goal > 0 && offset >= r.goal {
-		r.raise(r.goalSeen)
+		r.noteComplete(r.goalSeen)
 		r.goal = 0
 	}
 }

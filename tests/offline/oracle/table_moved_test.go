@@ -75,9 +75,7 @@ func TestANewJobHasTheNewerRowOfAKeyInTwoPartitions(t *testing.T) {
 					must(t, job.Restart(job.Options()))
 					job.Stall(slow.topic, slow.partition, true)
 					must(t, job.Commit(t.Context()))
-					if name != "without time" { // which keeps tombstones only in memory
-						must(t, job.Restart(job.Options()))
-					}
+					must(t, job.Restart(job.Options()))
 					job.Stall(slow.topic, slow.partition, false)
 					expectNewRows(t, job, "changed", "created", "clock set back")
 				})

@@ -192,13 +192,13 @@ func (s *SourceNode) DescribeTime() string {
 func (s *SourceNode) BuildTime(ctx OperatorContext) (Operator, error) {
 	f := NewFrame(s.Extraction.Scope, ctx)
 	// The record keeps its Kafka timestamp beside the event time if it is needed downstream: by a
-	// TTL (Sorted, Expiry), by a lookup or an expression (kafkaTime), or because the source has
-	// time.timestamp: keep (KeepsTimestamps).
+	// TTL (Sorted, Expiry), by a lookup or an expression (kafkaTime), by a table to order its
+	// tombstones (Rows), or because the source has time.timestamp: keep (KeepsTimestamps).
 	return ctx.each(&eventtime.Assigner{
 		From: s.Extraction.Program, Frame: f, Unit: s.Extraction.Unit, Ahead: s.Time.Ahead, Now: ctx.Now, Stamp: ctx.Stamp,
 		Tolerance: s.Time.ClockTolerance(), Early: ctx.Early, Notices: ctx.Notices, DatesDeletes: s.DatesDeletes(),
 		KeepsInvalid:   s.Time.KeepsInvalid,
-		KeepsKafkaTime: s.KeepsTimestamps || s.Demand.Sorted || s.Demand.Expiry || s.Demand.kafkaTime,
+		KeepsKafkaTime: s.KeepsTimestamps || s.Demand.Sorted || s.Demand.Expiry || s.Demand.kafkaTime || s.Rows != nil,
 		ShowsKafkaTime: s.KeepsTimestamps,
 	}, f), nil
 }

@@ -56,17 +56,14 @@ func (h *rows) ascend(c *keyed.Call, r *record.Record, s *storedRow) {
 // remove deletes the entry of a key without a row. It keeps the entry until keptUntil if the table
 // still needs it: to reject an older change by its offset (byOffset), or to keep the due times
 // ascending. A source with event time needs the former, because its changes come in the order of
-// their due times, while the highest offset of a partition must win. A replay keeps the entry for
-// longer; see deletions.go.
+// their due times, while the highest offset of a partition must win. The table of a source keeps
+// the entry for longer still; see kept_deletions.go.
 func (h *rows) remove(c *keyed.Call, s *storedRow) error {
-	until := h.keptUntil(s)
-	switch {
-	case h.keepDeletedUntil != 0:
-		until = max(until, h.keepDeletedUntil)
-	case !h.byOffset && (!h.ascends || !s.changed.known):
-		return h.table.Delete(c.Group, c.Key)
+	if !h.byOffset && (!h.ascends || !s.changed.known) {
+		return h.drop(c, s)
 	}
-	if err := c.SetTimer(until, nil); err != nil {
+	s.keptFor = 0
+	if err := c.SetTimer(h.keptUntil(s), nil); err != nil {
 		return err
 	}
 	return h.save(c, s)

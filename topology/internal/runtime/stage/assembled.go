@@ -80,10 +80,13 @@ func (h *rows) assemble(c *keyed.Call, r *record.Record) error {
 	return h.save(c, &s)
 }
 
-// Barrier implements verb.Operator. Once the keyed operator has finished, it stores the parts that
-// the assembler has only in memory, so that the checkpoint has them.
+// Barrier implements verb.Operator. Once the keyed operator has finished, it stores what the
+// queue of deleted keys or the assembler has only in memory, so that the checkpoint has it.
 func (o *rowsOperator) Barrier(id record.CheckpointID, b *record.Batch) (more bool, err error) {
 	more, err = o.Operator.Barrier(id, b)
+	if !more && err == nil && o.handler.kept != nil {
+		err = o.handler.kept.queue.Flush()
+	}
 	if more || err != nil || o.handler.assembler == nil {
 		return more, err
 	}

@@ -101,9 +101,23 @@ func (o *rowsOperator) BackfillProgress() (keys int64, done bool) {
 // Deletion returns the value that the scan emits for a key without a row: a change from nil to nil.
 func (*rowsOperator) Deletion() []byte { return change.Append(nil, nil, nil) }
 
-// Advance implements verb.Timed. During a backfill, each call also scans some keys, unless the
-// table is still filling. The readers get no watermark until the scan is done.
+// Advance implements verb.Timed.
 func (o *rowsOperator) Advance(w record.Watermark, b *record.Batch) (verb.Progress, error) {
+	reached := w.Front.Reached
+	w.Front.Reached = record.EndOfTime
+	p, err := o.advanceAndScan(w, b)
+	if err != nil || o.handler.kept == nil {
+		return p, err
+	}
+
+	work, err := o.releaseDeletions(reached, b)
+	p.Fired += work
+	return p, err
+}
+
+// advanceAndScan handles the due records and timers. During a backfill, it also scans some keys,
+// unless the table is still filling. The readers get no watermark until the scan is done.
+func (o *rowsOperator) advanceAndScan(w record.Watermark, b *record.Batch) (verb.Progress, error) {
 	s := o.handler.scan
 	if !w.Loading {
 		w.Time = max(w.Time, o.floor)

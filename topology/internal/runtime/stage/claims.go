@@ -67,7 +67,7 @@ func (all *claims) begin(e rowkey.Event, r *record.Record) error {
 	if e.Kind == rowkey.Change {
 		all.since = max(all.since, e.Written)
 		all.list = slices.DeleteFunc(all.list, func(c claim) bool {
-			return c.row != nil && c.partition == int64(r.Partition) && c.offset < r.Offset && c.written <= e.Written
+			return c.row != nil && c.number() == int64(r.Partition) && c.offset < r.Offset && c.written <= e.Written
 		})
 	}
 
@@ -95,8 +95,9 @@ func (h *rows) applyClaimed(c *keyed.Call, r *record.Record, s *storedRow, e row
 	i := slices.IndexFunc(all.list, func(c claim) bool { return c.kafkaKey == e.KafkaKey })
 	switch {
 	case i >= 0:
-	// This Kafka key has no claim, so its tombstone has nothing to end.
-	case e.Kind == rowkey.Tombstone:
+	// This Kafka key has no claim, so its tombstone has nothing to end. If the table has no row, the
+	// tombstone still gets a claim, because the row may yet come from another partition.
+	case e.Kind == rowkey.Tombstone && s.row != nil:
 		return nil
 	// The event deletes an empty or zero key (BlankDelete), and no such row exists. Debezium writes
 	// such values for columns that the database has not logged, so the real key is probably missing.
@@ -116,7 +117,7 @@ func (h *rows) applyClaimed(c *keyed.Call, r *record.Record, s *storedRow, e row
 	if wasShown {
 		base.origins = s.origins
 	}
-	newer := h.advance(c, r, &own.version)
+	newer := h.advance(c, r, &own.version, race{stored: own.written, arriving: e.Written, deleted: own.row == nil})
 	row, copied, err := h.nextRow(r, base, newer)
 	if err != nil {
 		return err
@@ -158,18 +159,18 @@ func (h *rows) claimsOf(c *keyed.Call, s *storedRow, e rowkey.Event) (*claims, e
 }
 
 // storeClaims removes the claims that have ended, and puts the others into s, together with the
-// shown row. A deleted claim stays only while an older change of its Kafka key can still come,
-// which requires a source with event time (h.byOffset), and ends after the source's disorder.
+// shown row. Deleted claims stay while the key has no row, until the whole entry is removed. Beside a
+// row, they stay only in a source with event time (h.byOffset), for as long as its disorder.
 func (h *rows) storeClaims(c *keyed.Call, s *storedRow, all *claims) {
-	all.list = slices.DeleteFunc(all.list, func(old claim) bool {
-		if old.row == nil {
-			return !h.byOffset || old.due+h.disorder < c.Time
-		}
-		return old.written < all.since
-	})
+	all.list = slices.DeleteFunc(all.list, func(old claim) bool { return old.row != nil && old.written < all.since })
+	if all.shown().row != nil {
+		all.list = slices.DeleteFunc(all.list, func(old claim) bool {
+			return old.row == nil && (!h.byOffset || old.due+h.disorder < c.Time)
+		})
+	}
 
 	shown := all.shown()
-	s.row, s.version = shown.row, shown.version
+	s.row, s.version, s.written = shown.row, shown.version, 0
 	h.encodedClaims = all.append(h.encodedClaims[:0], s.row)
 	s.claims = h.encodedClaims
 

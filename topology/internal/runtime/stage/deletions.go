@@ -1,19 +1,8 @@
 package stage
 
-import "time"
-
-// An older change of a key can arrive from another partition after the key's tombstone, and must
-// not bring the row back. The table therefore remembers its recent deletions; see moved.go.
-//
-// A running job reads all partitions near their ends, so a few deletions in memory are enough. A
-// replay may read a new partition to its end before it reaches the older rows in the former one,
-// and may restart in between. It therefore also stores each deleted key in the state, with a timer
-// that removes the key after the replay.
-
-// replayedDeletionsLast is how long after the start of a replay's attempt that timer is due. It
-// fires only when the table gets a record with a later timestamp, which the replayed input has only
-// if a producer's clock is ahead by more than this.
-const replayedDeletionsLast = time.Hour
+// The state keeps a deleted key until the job has read what Kafka had at that time; see
+// kept_deletions.go. But an older change can also be written after the tombstone, as by a mirror that
+// lags. A table without event time therefore remembers its last deletions in memory too.
 
 // The deletions are kept in two maps, called generations. When the current one reaches
 // generationBytes, it replaces the previous one, whose keys are forgotten. A key counts with its
@@ -21,8 +10,7 @@ const replayedDeletionsLast = time.Hour
 const generationBytes, deletionBytes = 1 << 20, 64
 
 // deletions remembers the most recently deleted keys of a table without event time, each with the
-// version of its tombstone, which tells whether another change is older. Outside a replay they are
-// not part of the state, because no watermark would tell when to remove them.
+// version of its tombstone, which tells whether another change is older.
 type deletions struct {
 	current, previous map[string]version
 	// bytes is the size of current.

@@ -34,7 +34,7 @@ func (s *State) ReadRows(visit func(tablerow.Row) error) func(verb.Entry) error 
 
 func (s *State) visitRow(key []byte, stored *storedRow, visit func(tablerow.Row) error) (err error) {
 	row := tablerow.Row{
-		Key: key, Version: tablerow.Version{Partition: stored.partition, Offset: stored.offset, Time: stored.due},
+		Key: key, Version: tablerow.Version{Partition: stored.number(), Offset: stored.offset, Time: stored.due},
 	}
 	if stored.row != nil {
 		if row.JSON, err = s.Values.AppendJSON(nil, stored.row); err != nil {

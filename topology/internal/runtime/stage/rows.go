@@ -40,6 +40,7 @@ const rowsTable = "rows"
 //   - the version, as three varints (partition, offset, due)
 //   - a byte of flags
 //   - with changedFlag, a time as record.AppendTime writes it
+//   - with timesFlag, written minus due, and keptFor, as varints
 //   - with originsFlag, the origins after their length
 //   - with partsFlag, the parts after their length
 //   - a change from emitted to row; with squeezedFlag, row is squeezed
@@ -62,6 +63,11 @@ type storedRow struct {
 	date latest.Version
 	// changed is the due time of the last emitted change; see ascending.go.
 	changed lastChange
+	// written is the greatest Kafka timestamp of the key in the partition of its version. It is 0
+	// if that is unknown, or if the source has no event time; see moved.go.
+	written int64
+	// keptFor is 0 unless the key is deleted, and waits in the queue deletedTable with this time.
+	keptFor int64
 	// origins is empty unless a change event has left out unchanged columns, whose values row has
 	// kept. It then tells which earlier change has written each of them; see unchanged.go.
 	origins origins
@@ -79,6 +85,7 @@ const (
 	originsFlag
 	partsFlag
 	squeezedFlag
+	timesFlag
 )
 
 // append appends the stored form. The emitted row is stored only while the row is pending, because
@@ -112,6 +119,10 @@ func (s *storedRow) appendFlags(dst []byte, flags byte) []byte {
 	if s.changed.known {
 		dst[at] |= changedFlag
 		dst = record.AppendTime(dst, s.changed.due)
+	}
+	if s.written != 0 || s.keptFor != 0 {
+		dst[at] |= timesFlag
+		dst = binary.AppendVarint(binary.AppendVarint(dst, s.written-s.due), s.keptFor)
 	}
 	if len(s.origins) > 0 {
 		dst[at] |= originsFlag
@@ -159,19 +170,7 @@ func readRow(stored []byte) (s storedRow, err error) {
 	flags, stored := stored[0], stored[1:]
 	s.pending, s.unscanned = flags&pendingFlag != 0, flags&unscannedFlag != 0
 	s.squeezed = flags&squeezedFlag != 0
-	if flags&changedFlag != 0 {
-		if len(stored) < timeSize {
-			return s, errCorrupt
-		}
-		s.changed, stored = lastChange{known: true, due: record.ReadTime(stored)}, stored[timeSize:]
-	}
-	ok := true
-	if flags&originsFlag != 0 {
-		s.origins, stored, ok = sized.Cut(stored)
-	}
-	if ok && flags&partsFlag != 0 {
-		s.parts, stored, ok = sized.Cut(stored)
-	}
+	stored, ok := s.readOptional(flags, stored)
 	if !ok {
 		return s, errCorrupt
 	}
@@ -183,6 +182,27 @@ func readRow(stored []byte) (s storedRow, err error) {
 		s.emitted, s.emittedOvertaken = s.row, s.overtaken
 	}
 	return s, err
+}
+
+// readOptional reads the fields that appendFlags has written after the flags.
+func (s *storedRow) readOptional(flags byte, stored []byte) (rest []byte, ok bool) {
+	if flags&changedFlag != 0 {
+		if len(stored) < timeSize {
+			return nil, false
+		}
+		s.changed, stored = lastChange{known: true, due: record.ReadTime(stored)}, stored[timeSize:]
+	}
+	d := sized.Reader{Rest: stored}
+	if flags&timesFlag != 0 {
+		s.written, s.keptFor = d.Varint()+s.due, d.Varint()
+	}
+	if flags&originsFlag != 0 {
+		s.origins = d.Field()
+	}
+	if flags&partsFlag != 0 {
+		s.parts = d.Field()
+	}
+	return d.Rest, !d.Failed
 }
 
 func (s *State) renderRow(e verb.Entry, group verb.GroupValues) (verb.Rendered, error) {
@@ -241,9 +261,9 @@ type rows struct {
 	topicTags []int64
 	// deleted has the recent deletions of a source without event time.
 	deleted deletions
-	// keepDeletedUntil is 0 unless the state keeps those deletions too; see deletions.go.
-	keepDeletedUntil int64
-	buf              []byte
+	// kept is nil unless the stage follows a source.
+	kept *keptDeletions
+	buf  []byte
 	// scan is nil outside a backfill.
 	scan *scan
 	// dates is nil unless a reader needs the order of the rows.
@@ -276,9 +296,6 @@ func NewSourceRows(ctx *verb.Context, o SourceOptions) (verb.Operator, error) {
 		byOffset: ctx.Timed, arrival: ctx.Timed && o.Arrival, ofSource: true, topicTags: topicTags(ctx),
 		versions: o.Versions, datedDeletes: o.DatedDeletes,
 	}
-	if ctx.Replays && !ctx.Timed {
-		h.keepDeletedUntil = ctx.Now().Add(replayedDeletionsLast).UnixMilli()
-	}
 	if ctx.Prune != nil {
 		h.prune = func(b *record.Batch, r *record.Record) {
 			ctx.Frame.Load(r)
@@ -287,6 +304,9 @@ func NewSourceRows(ctx *verb.Context, o SourceOptions) (verb.Operator, error) {
 	}
 	var err error
 	if h.disorder, err = greatestDisorder(ctx, o.Disorder.Milliseconds()); err != nil {
+		return nil, err
+	}
+	if h.kept, err = openKeptDeletions(ctx); err != nil {
 		return nil, err
 	}
 	return newRows(ctx, h)
@@ -392,6 +412,7 @@ func (h *rows) apply(c *keyed.Call, r *record.Record, s *storedRow, last bool) e
 	if s.row == nil && last && !s.unscanned {
 		return h.remove(c, s)
 	}
+	s.keptFor = 0
 	return h.save(c, s)
 }
 
@@ -413,8 +434,7 @@ func (h *rows) put(group record.KeyGroup, key []byte, s *storedRow) error {
 }
 
 // applyFromSource makes r the row of its key, unless the key has a newer one. A change whose Kafka
-// key is not its primary key goes to applyClaimed. Without event time, the version of a deleted key
-// is kept in memory, in h.deleted, because no watermark would tell when to remove it from the state.
+// key is not its primary key goes to applyClaimed.
 func (h *rows) applyFromSource(c *keyed.Call, r *record.Record, s *storedRow) error {
 	if h.prune != nil {
 		h.prune(c.Batch, r)
@@ -427,16 +447,20 @@ func (h *rows) applyFromSource(c *keyed.Call, r *record.Record, s *storedRow) er
 		s.version = h.deleted.find(c.Key)
 	}
 
-	next := s.version
-	newer := h.advance(c, r, &next)
+	next, written := s.version, h.writtenAt(r)
+	newer := h.advance(c, r, &next, race{stored: s.written, arriving: written, deleted: s.row == nil})
 	row, copied, err := h.nextRow(r, baseRow{s.version, s.row, s.origins}, newer)
 	if err != nil {
 		return err
 	}
-	s.version, s.row, s.origins = next, row, copied
 	if newer { // r has replaced the row without a claim, so any stored claims are out of date
 		s.claims = nil
+		if h.byOffset && h.isFromSamePartition(r, s.version) {
+			written = max(written, s.written)
+		}
+		s.written = written
 	}
+	s.version, s.row, s.origins = next, row, copied
 	h.noteOvertaken(c, r, s, newer)
 
 	if !h.byOffset && s.row == nil {
@@ -446,7 +470,13 @@ func (h *rows) applyFromSource(c *keyed.Call, r *record.Record, s *storedRow) er
 }
 
 // advance reports whether the change r is newer than the version v, and then sets v to that of r.
-func (h *rows) advance(c *keyed.Call, r *record.Record, v *version) bool {
+func (h *rows) advance(c *keyed.Call, r *record.Record, v *version, times race) bool {
+	if h.byOffset && times.decides(r) && !h.isFromSamePartition(r, *v) {
+		if times.arriving < times.stored {
+			return false
+		}
+		*v = noVersion // which any change replaces
+	}
 	// All preloaded changes have the same due time, so their timestamps order them. A version
 	// has a negative offset if the key is new, or if advanceByTimestamp has written it; see version.
 	// A real offset thus means that the key has already had a change that was not preloaded.
@@ -458,7 +488,7 @@ func (h *rows) advance(c *keyed.Call, r *record.Record, v *version) bool {
 		return false
 	}
 
-	*v = version{partition: int64(r.Partition), offset: r.Offset, due: c.Time}
+	*v = version{partition: h.taggedPartition(r), offset: r.Offset, due: c.Time}
 	return true
 }
 
@@ -466,18 +496,19 @@ func (h *rows) advance(c *keyed.Call, r *record.Record, v *version) bool {
 // version is s.
 //
 // Within a partition, the higher offset wins. A change that is due more than the disorder after the
-// row wins too, because no older change can be that late. Between partitions, offsets tell nothing,
-// so the later due time wins. Unless changes are taken on arrival, they already come in that order.
+// row wins too, because no older change can be that late. Between partitions or topics, offsets
+// tell nothing, so the later due time wins. Unless changes are taken on arrival, they already come
+// in that order.
 func (h *rows) replaces(c *keyed.Call, r *record.Record, s *version) bool {
-	partition := int64(r.Partition)
+	same := h.isFromSamePartition(r, *s)
 	switch {
 	// The due time of such a tombstone can be far ahead, so its event time is compared instead.
-	case s.partition == partition && h.datedDeletes && r.Value == nil:
+	case same && h.datedDeletes && r.Value == nil:
 		return s.offset < r.Offset || r.Timestamp > s.due+h.disorder
-	case s.partition == partition:
+	case same:
 		return s.offset < r.Offset || c.Time > s.due+h.disorder
 	case h.arrival && s.offset >= 0: // the key has moved, and its former partition may be read last
-		return c.Time > s.due || c.Time == s.due && partition > s.partition
+		return c.Time > s.due || c.Time == s.due && h.taggedPartition(r) > s.partition
 	}
 	return true
 }
@@ -517,11 +548,11 @@ func (h *rows) passChange(c *keyed.Call, r *record.Record, value []byte) {
 	}
 }
 
-// Timer implements keyed.Handler. It forgets a deleted key once no older change of it can come.
+// Timer implements keyed.Handler. It drops a deleted key once the watermark has passed keptUntil.
 func (h *rows) Timer(c *keyed.Call, _ []byte) error {
 	s, err := h.load(c.Group, c.Key)
 	if err != nil || s.row != nil || h.keptUntil(&s) > c.Time {
 		return err
 	}
-	return h.table.Delete(c.Group, c.Key)
+	return h.drop(c, &s)
 }

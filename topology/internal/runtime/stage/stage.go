@@ -20,6 +20,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/keylist"
 	"github.com/weirstream/weir/topology/internal/runtime/ordering"
+	"github.com/weirstream/weir/topology/internal/runtime/queue"
 	"github.com/weirstream/weir/topology/internal/runtime/squeeze"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -115,7 +116,7 @@ func (s *State) Tables() []verb.TableSpec {
 		// stay when an edit removes the event time of the source.
 		disorder := verb.TableSpec{Name: disorderTable, Keys: verb.GroupKey, Merge: greater, Hidden: !s.Timed}
 		names := verb.TableSpec{Name: namesTable, Keys: verb.GroupKey, Merge: squeeze.MergeLists, Hidden: true}
-		tables = append(tables, disorder, names)
+		tables = append(tables, disorder, names, queue.Table(deletedTable))
 	}
 	if s.Kind == Merge {
 		tables = append(tables, verb.TableSpec{Name: mergeTable, Render: s.renderOwners})

@@ -133,7 +133,7 @@ func (b baseRow) originOf(column string, known []origin) origin {
 	if i := slices.IndexFunc(known, func(o origin) bool { return o.column == column }); i >= 0 {
 		return known[i]
 	}
-	return origin{column, b.partition, b.offset}
+	return origin{column, b.number(), b.offset}
 }
 
 // isAfter reports whether r was written after o. Within a partition, the offsets tell. Otherwise
@@ -142,7 +142,7 @@ func (b baseRow) isAfter(r *record.Record, o origin) bool {
 	if int64(r.Partition) == o.partition {
 		return r.Offset > o.offset
 	}
-	return int64(r.Partition) == b.partition
+	return int64(r.Partition) == b.number()
 }
 
 // member returns a view of a member of a JSON object, or nil.
