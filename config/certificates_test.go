@@ -60,7 +60,7 @@ func TestCertificatesAreRead(t *testing.T) {
 		want          []string
 	}{
 		{good, good, good, nil},
-		{"gone.pem", good, good, []string{"kafka.tls.ca: cannot be read: open gone.pem: no such file"}},
+		{"gone.pem", good, good, []string{"kafka.tls.ca: cannot be read: no such file"}},
 		{text, good, good, []string{"kafka.tls.ca: " + text + " has no certificate"}},
 		{folder, good, good, []string{"kafka.tls.ca: cannot be read: " + folder + " is not a regular file"}},
 		{good, "gone.pem", good, []string{"kafka.tls.cert: cannot be read"}},

@@ -66,8 +66,9 @@ func (c *Config) validateClouds(check checker) {
 func (s *gcsSection) validate(check checker) {
 	check(s.Endpoint == "" || isServer(s.Endpoint), "checkpoint.gcs.endpoint",
 		"is no address of a server, expected https://HOST or http://HOST:PORT")
-	// The text of a key in place of its path must not appear in messages.
-	check(!secret.LooksLikeContent(s.CredentialsFile), "checkpoint.gcs.credentials_file", "%v", secret.ErrContent)
+	const longestPath = 512
+	isKey := strings.HasPrefix(s.CredentialsFile, "{") || len(s.CredentialsFile) > longestPath // JSON, or that in base64
+	check(!isKey, "checkpoint.gcs.credentials_file", "looks like a key, expected the path of a file with that content")
 	TLS{CA: s.CA}.validateFiles("checkpoint.gcs", nil, check)
 }
 

@@ -22,14 +22,19 @@ func (c *Config) Settings() []Setting {
 	var list []Setting
 	for _, k := range c.keys() {
 		value := c.show(&k)
-		// A key that normally names a PEM file can hold the PEM text itself, which may be a private
-		// key.
-		if k.Secret && value != "" || secret.IsInline(value) {
+		if value != "" && k.hides(value) {
 			value = redacted
 		}
 		list = append(list, Setting{Key: k.Path, Value: value, Origin: c.origins[k.Path].String()})
 	}
 	return list
+}
+
+// hides reports whether a value of k may be a secret. A key that names the file of a secret can hold
+// the secret itself, either as PEM text or by mistake.
+func (k *Key) hides(value string) bool {
+	namesFile := strings.HasSuffix(k.Path, "_file") || strings.HasSuffix(k.Path, ".key")
+	return k.Secret || secret.IsInline(value) || namesFile && !secret.IsPath(value)
 }
 
 // show returns the value of k as text, with commas between the entries of a list.

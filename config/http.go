@@ -81,7 +81,7 @@ func CheckToken(token string) error {
 func ReadToken(file string) (string, error) {
 	f, err := os.Open(file)
 	if err != nil {
-		return "", err
+		return "", secret.HidePath(err)
 	}
 	defer f.Close()
 	// The limit leaves room for line breaks, and lets CheckToken see that a token is too long.

@@ -15,10 +15,13 @@ const inlineMark = "\x00"
 // IsInline reports whether a path is a result of Inline.
 func IsInline(path string) bool { return strings.HasPrefix(path, inlineMark) }
 
-// Name returns a path for a message. It hides PEM text, which may be a private key.
+// Name returns a path for a message. It hides PEM text, and any other value that may be a secret.
 func Name(path string) string {
-	if IsInline(path) {
+	switch {
+	case IsInline(path):
 		return "the PEM text"
+	case path != "" && !IsPath(path):
+		return "a missing file"
 	}
 	return path
 }

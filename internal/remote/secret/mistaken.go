@@ -2,27 +2,30 @@ package secret
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
-	"regexp"
+	"os"
+	"path/filepath"
 )
 
-// A user may give a secret itself where the path of its file is expected. The error of opening that
-// path would print the secret.
+// A user may give a secret itself where the path of its file is expected. No form tells a password
+// from a path, so a message has such a value only if the file system shows that it is a path.
 
-// ErrContent stands for the error of a path that seems to be the content of a file.
-var ErrContent = errors.New("the value looks like a key or a token, expected the path of a file with that content")
+// IsPath reports whether a value names an existing file, or one in an existing directory. The
+// working directory and the root do not count, because most passwords would be names in them.
+func IsPath(value string) bool {
+	if _, err := os.Lstat(value); err == nil {
+		return true
+	}
+	dir := filepath.Dir(value)
+	info, err := os.Stat(dir)
+	return err == nil && info.IsDir() && dir != "." && dir != "/"
+}
 
-// secretForm matches JSON, several lines, PEM, a JWT, a SAS token, an account key of Azure, and
-// anything that is far longer than a usual path.
-var secretForm = regexp.MustCompile(`["\n]|-----BEGIN |^eyJ|\bsig=|==$|.{512}`)
-
-// LooksLikeContent reports whether a path has the form of a key or a token.
-func LooksLikeContent(path string) bool { return secretForm.MatchString(path) }
-
-// HidePath returns ErrContent if err quotes a path with the form of a secret, and otherwise err.
+// HidePath returns err, or only its cause if err quotes a path that may be a secret; see IsPath.
 func HidePath(err error) error {
-	if failed, ok := errors.AsType[*fs.PathError](err); ok && LooksLikeContent(failed.Path) {
-		return ErrContent
+	if failed, ok := errors.AsType[*fs.PathError](err); ok && !IsPath(failed.Path) {
+		return fmt.Errorf("%w, expected the path of a file; the value is not shown, because it may be a secret", failed.Err)
 	}
 	return err
 }

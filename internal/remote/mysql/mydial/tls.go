@@ -8,6 +8,7 @@ import (
 	"os"
 
 	"github.com/weirstream/weir/internal/remote/mysql"
+	"github.com/weirstream/weir/internal/remote/secret"
 )
 
 // tlsConfig returns nil for a connection without TLS. The driver adds the name of the host.
@@ -32,7 +33,7 @@ func tlsConfig(s *mysql.Settings) (*tls.Config, error) {
 	if s.CertFile != "" {
 		pair, err := tls.LoadX509KeyPair(s.CertFile, s.KeyFile)
 		if err != nil {
-			return nil, fmt.Errorf("sslcert and sslkey must be unencrypted files in PEM: %w", err)
+			return nil, fmt.Errorf("sslcert and sslkey must be unencrypted files in PEM: %w", secret.HidePath(err))
 		}
 		config.Certificates = []tls.Certificate{pair}
 	}

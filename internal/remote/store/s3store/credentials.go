@@ -13,6 +13,8 @@ import (
 
 	"github.com/minio/minio-go/v7/pkg/credentials"
 	"gopkg.in/ini.v1"
+
+	"github.com/weirstream/weir/internal/remote/secret"
 )
 
 // errNoCredentials means that no request can be signed.
@@ -117,7 +119,7 @@ func (f *credentialFile) RetrieveWithCredContext(c *credentials.CredContext) (cr
 			return v, fmt.Errorf("%s has a syntax error, expected [PROFILE] lines and NAME = VALUE lines", file)
 		}
 	}
-	return v, fmt.Errorf("profile %s: %w", cmp.Or(f.Profile, os.Getenv("AWS_PROFILE"), "default"), err)
+	return v, fmt.Errorf("profile %s: %w", cmp.Or(f.Profile, os.Getenv("AWS_PROFILE"), "default"), secret.HidePath(err))
 }
 
 // files returns the files that FileAWSCredentials reads.
