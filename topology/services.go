@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/verbs/lookup"
 )
 
 // Service describes an external server to which an operator or a sink sends records.
@@ -35,4 +36,20 @@ func (g *Graph) Services() (services []Service) {
 		}
 	}
 	return services
+}
+
+// Databases returns the databases of the lookups and the sinks.
+func (g *Graph) Databases() (databases []Service) {
+	inner := g.inner()
+	for i := range inner.Operators {
+		if o := &inner.Operators[i]; o.Verb == lookup.Name && o.Compiled.Probe != nil && !o.Branch {
+			databases = append(databases, Service{Name: o.Name, Call: true, Probe: o.Compiled.Probe})
+		}
+	}
+	for i := range g.Sinks {
+		if to := DestinationOf(&g.Sinks[i]); to.Table != nil && to.Probe != nil {
+			databases = append(databases, Service{Name: g.Sinks[i].Name, Probe: to.Probe})
+		}
+	}
+	return databases
 }

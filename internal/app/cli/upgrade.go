@@ -54,6 +54,9 @@ func (c *upgradeCommand) run(ctx context.Context) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	if u.Comparison.Conversion != "" { // the job runs an earlier release
+		u.Comparison.Refusals = append(u.Comparison.Refusals, uncheckedDatabases(ctx, c.job.Settings.Graph)...)
+	}
 	if err := writeComparison(c.text, u.Comparison, shownNames(c.cmd, u.Comparison)); err != nil {
 		return u, err
 	}

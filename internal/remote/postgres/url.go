@@ -8,6 +8,10 @@ import (
 	"strings"
 )
 
+// ErrUnchecked means that Weir has not logged in to a server that answers, because it could not tell
+// whether that is the right server.
+var ErrUnchecked = errors.New("the server cannot be trusted with the login")
+
 // URL is a connection URL. It holds its text in a closure, which neither fmt nor an encoder prints.
 type URL struct{ text func() string }
 

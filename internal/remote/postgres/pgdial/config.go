@@ -12,6 +12,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/internal/remote/secret"
 )
 
 // configOf returns the driver's settings for a URL. Its errors have no secret.
@@ -56,7 +57,7 @@ func configOf(url postgres.URL) (*pgconn.Config, error) {
 }
 
 func unreadable(err error) error {
-	return fmt.Errorf("postgres.url names a file that cannot be read: %w", err)
+	return fmt.Errorf("postgres.url names a file that cannot be read: %w", secret.HidePath(err))
 }
 
 // certificatesWithDERKey loads the client's certificate if its key is in the binary format of the

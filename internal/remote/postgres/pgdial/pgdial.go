@@ -34,10 +34,12 @@ const (
 func Connect(
 	ctx context.Context, url postgres.URL, timeout time.Duration, adjust func(*pgconn.Config),
 ) (*pgconn.PgConn, error) {
-	config, err := configOf(url)
+	trust := trustOf(url)
+	config, err := configOf(url.With("sslmode", trust.raisedMode()))
 	if err != nil {
 		return nil, err
 	}
+	advice := trust.guard(config)
 
 	perHost := timeout / 3 // leaves time for the next host
 	if total, _ := time.ParseDuration(url.Parameter(postgres.LoginTimeout) + "s"); total > 0 {
@@ -53,10 +55,13 @@ func Connect(
 	adjust(config)
 
 	pg, err := connectTo(ctx, config, url.Parameter(postgres.ServerType))
-	if err != nil {
-		return nil, describe(err)
+	switch {
+	case err == nil:
+		return pg, nil
+	case advice != "" && driverBrokeOff(err):
+		return nil, fmt.Errorf("%w: %w; %s", postgres.ErrUnchecked, describe(err), advice)
 	}
-	return pg, nil
+	return nil, describe(err)
 }
 
 // describe turns an error of the driver into a plain one with a single line. It does not wrap the

@@ -118,9 +118,14 @@ func TestSSLChecksTheCertificateAndTheName(t *testing.T) {
 		{named, "ssl=true&sslrootcert=" + ca, "reached"}, {misnamed, "ssl=true&sslrootcert=" + otherCA, refused},
 		{misnamed, "sslmode=verify-ca&ssl=true&sslrootcert=" + otherCA, "reached"},
 		{misnamed, "ssl=true&sslmode=require", "reached"},
+		{named, "sslrootcert=" + ca, "reached"}, {named, "sslrootcert=" + otherCA, refused},
+		{misnamed, "sslrootcert=" + otherCA, refused}, {misnamed, "sslmode=prefer&sslrootcert=" + otherCA, "reached"},
+		{named, "sslmode=prefer&sslrootcert=" + otherCA, "a certificate from that authority"},
+		{named, "sslmode=allow&sslrootcert=" + otherCA, "a certificate from that authority"},
 		{named, "ssl=true&sslfactory=org.postgresql.ssl.NonValidatingFactory", "reached"},
 		{mutual, "", "failed to connect"}, {mutual, "sslcert=" + ca + "&sslkey=" + ca + ".pk8", "reached"},
 		{mutual, "sslkey=" + ca + ".pk8", "needs an sslcert"},
+		{mutual, "sslcert=" + ca + "&sslkey=HUSH", "expected the path of a file"},
 	} {
 		if got := reach(t, c[0], c[1]); !strings.Contains(got, c[2]) {
 			t.Errorf("%s: got %s, want %s", c[1], got, c[2])
