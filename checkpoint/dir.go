@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/weirstream/weir/internal/base/private"
 	"github.com/weirstream/weir/internal/formats/digest"
 	"github.com/weirstream/weir/internal/remote/store/contract"
 	"github.com/weirstream/weir/internal/testhook/failpoint"
@@ -268,7 +269,7 @@ func (d *Dir) Link(_ context.Context, blob record.Blob, path string) (bool, erro
 }
 
 func fetchCopy(ctx context.Context, blob record.Blob, from io.Reader, path string) error {
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, private.FileMode)
 	if err != nil {
 		return err
 	}

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"os"
 	"syscall"
+
+	"github.com/weirstream/weir/internal/base/private"
 )
 
 // disk abstracts the system calls whose order determines durability. Tests inject faults between
@@ -23,9 +25,7 @@ type disk interface {
 // system is the disk of the operating system.
 type system struct{}
 
-func (system) create(path string) (*os.File, error) {
-	return os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
-}
+func (system) create(path string) (*os.File, error) { return private.Create(path) }
 
 func (system) sync(f *os.File) error { return syncError(f.Sync()) }
 
@@ -41,7 +41,7 @@ func syncError(err error) error {
 
 func (system) link(from, to string) error { return os.Link(from, to) }
 
-func (system) mkdir(path string) error { return os.Mkdir(path, 0o755) }
+func (system) mkdir(path string) error { return private.Mkdir(path) }
 
 func (system) remove(path string) error { return os.Remove(path) }
 

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/base/private"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/statestore"
@@ -71,10 +72,11 @@ func TakeLease(s *settings.Settings) (*Lease, error) {
 // openLease creates the job's directory and the lease file if they are missing, and takes the lock.
 func openLease(s *settings.Settings) (*Lease, error) {
 	dir := filepath.Join(s.State.Dir, s.Job)
-	if err := os.MkdirAll(dir, 0o755); err != nil {
+	if err := os.MkdirAll(dir, private.DirMode); err != nil {
 		return nil, failure.WrapDirectory("state.dir", err)
 	}
-	f, err := os.OpenFile(filepath.Join(dir, leaseFile), os.O_RDWR|os.O_CREATE, 0o644)
+	private.Restrict(dir)
+	f, err := os.OpenFile(filepath.Join(dir, leaseFile), os.O_RDWR|os.O_CREATE, private.FileMode)
 	if err != nil {
 		return nil, failure.WrapDirectory("state.dir", err)
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/weirstream/weir/internal/base/private"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 )
 
@@ -37,7 +38,7 @@ func NewScratch(s *settings.Settings) (*Scratch, error) {
 
 // scratchBelow creates a scratch directory in parent, and removes those of dead processes.
 func scratchBelow(parent string) (*Scratch, error) {
-	if err := os.MkdirAll(parent, 0o755); err != nil {
+	if err := os.MkdirAll(parent, private.DirMode); err != nil {
 		return nil, err
 	}
 	sweepScratch(parent)
