@@ -124,7 +124,6 @@ func TestLedgerFallsBackToCompactAlone(t *testing.T) {
 		}{
 			{kerr.PolicyViolation, "segment.bytes", "", 2},
 			{kerr.InvalidConfig, "segment.bytes", "", 2},
-			{kerr.PolicyViolation, "min.insync.replicas", "", 1},
 			{kerr.PolicyViolation, "cleanup.policy", "POLICY_VIOLATION (44)", 0},
 			{kerr.TopicAuthorizationFailed, "segment.bytes", "TOPIC_AUTHORIZATION_FAILED (29)", 0},
 		} {

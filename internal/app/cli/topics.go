@@ -51,10 +51,10 @@ PRIMARY KEY counts as a table, even if a stream feeds it. A compacted output als
 min.compaction.lag.ms, which is the time within which weir rollback can correct all its rows.
 If the cluster refuses that default, the command warns and creates the topic without it.
 The topic of a checkpoint store in Kafka gets eight partitions and its own settings; of --config, only
-min.insync.replicas applies to it. The same holds for the job's ledger, which has one partition. Without
---replication-factor or min.insync.replicas, the job creates its ledger itself.`,
+min.insync.replicas applies to it. The same holds for the job's ledger, which has one partition.
+On a cluster of three or more brokers, each topic gets at least three replicas and min.insync.replicas=2.`,
 		Example: `  weir topics create job.sql --dry-run
-  weir topics create job.sql --partitions 12 --replication-factor 3 --config min.insync.replicas=2`,
+  weir topics create job.sql --partitions 12 --config retention.ms=-1`,
 		Args: arguments(cobra.MaximumNArgs(1)),
 		RunE: t.run,
 	}
@@ -65,7 +65,7 @@ min.insync.replicas applies to it. The same holds for the job's ledger, which ha
 	f.Int32Var(&t.options.Partitions, "partitions", 0,
 		"partitions of each new topic (default: as many as the largest input)")
 	f.Int16Var(&t.options.ReplicationFactor, "replication-factor", 0,
-		"replicas of each new topic (default: that of the brokers)")
+		"replicas of each new topic (default: 3, or that of the brokers if it is higher or they are fewer)")
 	f.StringArrayVar(&t.configs, "config", nil, "setting of each new topic, KEY=VALUE; may be repeated")
 	t.output = outputFlag(cmd, "text", "json")
 	return cmd

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -61,9 +62,11 @@ copies sink exists 2 map[]
 paid sink STATE 6 map[cleanup.policy:compact min.compaction.lag.ms:259200000 retention.ms:5000]
 mixed sink STATE 6 map[retention.ms:5000]
 `
+	const own = "provisioned-weir-checkpoints checkpoints STATE 8 .*\nprovisioned-weir-ledger ledger STATE 1 .*\n"
 	for _, run := range [][2]string{{"--dry-run", "missing"}, {"--dry-run=false", "created"}} {
 		status, got, errOut := createTopics(t, e, "--config", "retention.ms=5000", run[0])
-		if status != exitFine || got != strings.ReplaceAll(want, "STATE", run[1]) {
+		wanted := regexp.MustCompile(strings.ReplaceAll("^"+regexp.QuoteMeta(want)+own+"$", "STATE", run[1]))
+		if status != exitFine || !wanted.MatchString(got) {
 			t.Fatalf("%s: status %d\n%s%s", run[0], status, got, errOut)
 		}
 	}
@@ -127,7 +130,7 @@ func TestTopicsCreateOnEmptyBrokers(t *testing.T) {
 		}
 	}
 	status, got, errOut := createTopics(t, e, "--replication-factor", "4")
-	if status != exitFailed || strings.Count(got, "failed") != 8 ||
+	if status != exitFailed || strings.Count(got, "failed") != 9 ||
 		!strings.Contains(errOut, "INVALID_REPLICATION_FACTOR") {
 		t.Errorf("with more replicas than brokers: status %d\n%s%s", status, got, errOut)
 	}
@@ -189,7 +192,8 @@ INSERT INTO posted SELECT * FROM events;`
 	for _, topic := range report.Topics {
 		policies[topic.Name] = topic.Config["cleanup.policy"]
 	}
-	if got := fmt.Sprint(policies); got != "map[events: keyed: latest:compact mixed: posted: reread:]" {
+	if got := fmt.Sprint(policies); got != "map[events: keyed: latest:compact mixed: posted: reread: "+
+		"upserts-weir-checkpoints:compact upserts-weir-ledger:compact]" {
 		t.Errorf("the cleanup policies are %s", got)
 	}
 }

@@ -163,19 +163,10 @@ func (r *run) progressTopic(ctx context.Context) (t *scan.Topic, err error) {
 	return t, nil
 }
 
-// createProgressTopic creates the progress topic, with as many replicas as the first dead-letter
-// topic, and waits until the brokers describe it.
+// createProgressTopic creates the progress topic, and waits until the brokers describe it.
 func (r *run) createProgressTopic(ctx context.Context, name string) (t *scan.Topic, err error) {
-	cluster := r.Client.Cluster
-	// The progress should survive whatever the dead letters survive.
-	like, err := cluster.Topic(ctx, r.Topics[0])
-	if err != nil {
-		return nil, err
-	}
-	err = cluster.CreateTopic(ctx, kafka.NewTopic{
-		//nolint:gosec // an int16 in the protocol
-		Name: name, Partitions: 1, Replicas: int16(len(like.Partitions[0].Replicas)),
-		Settings: kafka.Settings{cleanupPolicy: "compact"},
+	err = r.Client.Cluster.CreateTopic(ctx, kafka.NewTopic{
+		Name: name, Partitions: 1, Settings: kafka.Settings{cleanupPolicy: "compact"},
 	})
 	// TOPIC_ALREADY_EXISTS is no failure: another run may have just created the topic.
 	if refused, ok := errors.AsType[*kafka.Error](err); err != nil &&

@@ -35,8 +35,7 @@ func (t *Topic) create(ctx context.Context, cluster *kafka.Cluster, o Options) e
 	}
 	config := t.Config
 	topic := kafka.NewTopic{
-		Name: t.Name, Partitions: cmp.Or(t.Partitions, brokerDefault),
-		Replicas: cmp.Or(t.ReplicationFactor, brokerDefault), Settings: config,
+		Name: t.Name, Partitions: cmp.Or(t.Partitions, brokerDefault), Replicas: t.ReplicationFactor, Settings: config,
 	}
 	var err error
 	switch t.Role {

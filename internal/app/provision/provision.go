@@ -44,7 +44,7 @@ type Topic struct {
 	// Role is input, sink, dead_letter, late, checkpoints or ledger.
 	Role  string `json:"role"`
 	State State  `json:"state"`
-	// Partitions and ReplicationFactor are 0 if the brokers will choose them.
+	// Partitions and ReplicationFactor are 0 if they depend on the brokers.
 	Partitions        int32 `json:"partitions,omitempty"`
 	ReplicationFactor int16 `json:"replication_factor,omitempty"`
 	// Config holds the settings with which the topic is created. It is nil for an existing topic.
@@ -99,8 +99,7 @@ func Plan(ctx context.Context, cluster *kafka.Cluster, g *topology.Graph, o Opti
 }
 
 // ownTopics returns the topic of the checkpoint store and the ledger. Only their replication can be
-// chosen. If the user has not chosen it, the ledger is left out: the job then creates it, with a
-// replication that suits the brokers.
+// chosen.
 func ownTopics(o Options) (topics []Topic) {
 	const minInSync = "min.insync.replicas"
 	inSync, hasInSync := o.Config[minInSync]
@@ -117,13 +116,8 @@ func ownTopics(o Options) (topics []Topic) {
 	if o.CheckpointTopic != "" {
 		add(o.CheckpointTopic, checkpoints, kafkastore.Partitions, kafkastore.TopicSettings())
 	}
-	// The user has chosen the replication if either of its two settings is given.
-	if o.Ledger != "" && (o.ReplicationFactor > 0 || hasInSync) {
-		config := ledgertopic.Settings()
-		if o.ReplicationFactor >= 3 {
-			config[minInSync] = "2" // as in a ledger that the job creates
-		}
-		add(o.Ledger, ledger, 1, config)
+	if o.Ledger != "" {
+		add(o.Ledger, ledger, 1, ledgertopic.Settings())
 	}
 	return topics
 }

@@ -130,12 +130,13 @@ func (c *Cluster) TopicNames(ctx context.Context) (names []string, _ error) {
 	return append(names, remote...), err
 }
 
-// NewTopic is a topic to create. Replicas -1 leaves the replication factor to the brokers.
+// NewTopic is a topic to create.
 type NewTopic struct {
 	Name       string
 	Partitions int32
-	Replicas   int16
-	Settings   Settings
+	// Replicas is the replication factor, or 0 to let CreateTopic choose it.
+	Replicas int16
+	Settings Settings
 	// ValidateOnly asks whether the brokers would create the topic.
 	ValidateOnly bool
 }
@@ -143,9 +144,8 @@ type NewTopic struct {
 // createTimeout is how long the brokers may take to create a topic.
 const createTimeout = 5 * time.Second
 
-// CreateTopic creates a topic. It does not wait for its leaders. It needs the Create ACL on the
-// topic or the cluster.
-func (c *Cluster) CreateTopic(ctx context.Context, t NewTopic) error {
+// create sends one request for a topic, exactly as t describes it.
+func (c *Cluster) create(ctx context.Context, t NewTopic) error {
 	detail := &sarama.TopicDetail{
 		NumPartitions: t.Partitions, ReplicationFactor: t.Replicas, ConfigEntries: map[string]*string{},
 	}

@@ -26,8 +26,8 @@ func Settings() kafka.Settings {
 }
 
 // Create creates the ledger. Managed services may refuse some topic settings. Create then tries
-// again with only cleanup.policy and min.insync.replicas, and at last with cleanup.policy alone. It
-// removes the other settings from t.Settings.
+// again with only cleanup.policy and a given min.insync.replicas. It removes the other settings from
+// t.Settings.
 //
 // refusal is the cluster's first response if the settings were refused, and nil otherwise. err is
 // the outcome of the last try.
@@ -39,10 +39,5 @@ func Create(ctx context.Context, cluster *kafka.Cluster, t kafka.NewTopic) (refu
 
 	const minInSync = "min.insync.replicas"
 	maps.DeleteFunc(t.Settings, func(name, _ string) bool { return name != "cleanup.policy" && name != minInSync })
-	err = cluster.CreateTopic(ctx, t)
-	if kafka.RefusesSettings(err) && t.Settings[minInSync] != "" {
-		delete(t.Settings, minInSync)
-		err = cluster.CreateTopic(ctx, t)
-	}
-	return refusal, err
+	return refusal, cluster.CreateTopic(ctx, t)
 }

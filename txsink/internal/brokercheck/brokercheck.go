@@ -216,7 +216,6 @@ const (
 	VerificationSetting = "transaction.partition.verification.enable"
 	uncleanSetting      = "unclean.leader.election.enable"
 	minISRSetting       = "min.insync.replicas"
-	replicasSetting     = "default.replication.factor"
 )
 
 // finding is one problem, with all brokers or topics that have it.
@@ -257,12 +256,6 @@ func (p *checker) tell(kind string, found findings) {
 		tell("%s%s %s: %s", kind, plural, strings.Join(f.where, ", "), f.text)
 	}
 }
-
-// The recommended replication of a job's topics.
-const (
-	goodReplicas = 3
-	goodMinISR   = 2
-)
 
 // transactionLog is where the brokers keep the state of transactions.
 const transactionLog = "__transaction_state"
@@ -318,19 +311,19 @@ func (p *checker) addTransactionLog(ctx context.Context, topics []*kafka.Topic) 
 	return append(topics, t)
 }
 
-// checkReplicas adds a warning if a partition of t has fewer than goodReplicas replicas, or if its
-// min.insync.replicas is below goodMinISR.
+// checkReplicas adds a warning if a partition of t has fewer than kafka.SafeReplicas replicas, or if its
+// min.insync.replicas is below kafka.SafeInSync.
 func checkReplicas(t *kafka.Topic, s kafka.Settings, found *findings) {
-	fewest := goodReplicas
+	fewest := kafka.SafeReplicas
 	for _, part := range t.Partitions {
 		fewest = min(fewest, len(part.Replicas))
 	}
 	var thin []string
-	if fewest < goodReplicas {
-		thin = append(thin, fmt.Sprintf("replication factor %d, should be %d", fewest, goodReplicas))
+	if fewest < kafka.SafeReplicas {
+		thin = append(thin, fmt.Sprintf("replication factor %d, should be %d", fewest, kafka.SafeReplicas))
 	}
-	if least, err := strconv.Atoi(s[minISRSetting]); err == nil && least < goodMinISR {
-		thin = append(thin, fmt.Sprintf("%s %d, should be %d", minISRSetting, least, goodMinISR))
+	if least, err := strconv.Atoi(s[minISRSetting]); err == nil && least < kafka.SafeInSync {
+		thin = append(thin, fmt.Sprintf("%s %d, should be %d", minISRSetting, least, kafka.SafeInSync))
 	}
 	if len(thin) > 0 {
 		found.add(t.Name, false, "%s: the loss of a broker can take acknowledged records with it", strings.Join(thin, "; "))

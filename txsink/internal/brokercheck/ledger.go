@@ -3,8 +3,6 @@ package brokercheck
 import (
 	"context"
 	"errors"
-	"maps"
-	"strconv"
 	"strings"
 
 	"github.com/IBM/sarama"
@@ -31,56 +29,15 @@ func (p *checker) createLedger(ctx context.Context) {
 	}
 }
 
-// create creates the ledger with the brokers' default replication factor. If that is refused, it
-// uses one replica for each broker, up to goodReplicas.
+// create creates the ledger, and warns if the cluster has refused some of its settings.
 func (p *checker) create(ctx context.Context) error {
-	// Replicas -1 asks for the brokers' default. safe also sets min.insync.replicas, and is used
-	// only with at least goodReplicas replicas, so that the ledger stays writable if one broker
-	// fails.
-	t := kafka.NewTopic{Name: p.opts.Ledger, Partitions: 1, Replicas: -1, Settings: ledgertopic.Settings()}
-	safe := kafka.NewTopic{Name: t.Name, Partitions: 1, Replicas: -1, Settings: maps.Clone(t.Settings)}
-	safe.Settings[minISRSetting] = strconv.Itoa(goodMinISR)
-	if p.defaultReplicas(ctx) >= goodReplicas {
-		t = safe
-	}
-	err := p.createWithFallback(ctx, t)
-	if !errors.Is(err, sarama.ErrInvalidReplicationFactor) {
-		return err
-	}
-	if brokers := len(p.cluster.BrokerIDs()); brokers >= goodReplicas {
-		t = safe
-		t.Replicas = goodReplicas
-	} else {
-		t.Settings, t.Replicas = ledgertopic.Settings(), int16(brokers)
-	}
-	return p.createWithFallback(ctx, t)
-}
-
-// createWithFallback creates the ledger, and warns if the cluster has refused some of its settings.
-func (p *checker) createWithFallback(ctx context.Context, t kafka.NewTopic) error {
+	t := kafka.NewTopic{Name: p.opts.Ledger, Partitions: 1, Settings: ledgertopic.Settings()}
 	refusal, err := ledgertopic.Create(ctx, p.cluster, t)
-	if refusal == nil || err != nil {
-		return err
+	if refusal != nil && err == nil {
+		p.warn("ledger topic %s was created with cleanup.policy=compact, but without the settings that keep it small, "+
+			"because the cluster refused them: %v", t.Name, refusal)
 	}
-
-	kept := "cleanup.policy=compact"
-	if n, has := t.Settings[minISRSetting]; has {
-		kept += " and " + minISRSetting + "=" + n
-	}
-	p.warn("ledger topic %s was created with %s alone, because the cluster refused its other settings: %v",
-		t.Name, kept, refusal)
-	return nil
-}
-
-// defaultReplicas returns the brokers' default replication factor, or 0 if no broker reports it.
-func (p *checker) defaultReplicas(ctx context.Context) int {
-	for _, id := range p.cluster.BrokerIDs() {
-		s, err := p.cluster.BrokerSettings(ctx, id, replicasSetting)
-		if n, parseErr := strconv.Atoi(s[replicasSetting]); err == nil && parseErr == nil {
-			return n
-		}
-	}
-	return 0
+	return err
 }
 
 // checkLedger refuses a topic that cannot serve as the ledger. With several partitions, commit

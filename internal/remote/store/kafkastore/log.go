@@ -252,7 +252,7 @@ func (l *brokerLog) failed(ctx context.Context, partition int32, err error) erro
 func (l *brokerLog) classify(err error) error {
 	if errors.Is(err, kafka.ErrTopicDenied) {
 		return refusedf("topic %s: %s; grant this user the ACLs Read, Write and DescribeConfigs on the topic, and "+
-			"Create if it does not exist", l.topic, kafka.CodeName(kafka.ErrTopicDenied))
+			"Create if it does not exist, or %s", l.topic, kafka.CodeName(kafka.ErrTopicDenied), otherStore)
 	}
 	if errors.Is(err, kafka.ErrTopicMissing) {
 		return &Error{Cause: &missingError{l.topic}}

@@ -95,7 +95,7 @@ func (l *brokerLog) ensureTopic(ctx context.Context) error {
 		return nil
 	}
 
-	topic := kafka.NewTopic{Name: l.topic, Partitions: Partitions, Replicas: -1, Settings: TopicSettings()}
+	topic := kafka.NewTopic{Name: l.topic, Partitions: Partitions, Settings: TopicSettings()}
 	var refusal error
 	if l.beforeCreate != nil {
 		refusal = l.beforeCreate(ctx, l.cluster())
@@ -112,12 +112,17 @@ func (l *brokerLog) ensureTopic(ctx context.Context) error {
 	}
 	if err == nil || errors.Is(err, kafka.ErrTopicExists) {
 		err = l.cluster().AwaitTopic(ctx, l.topic)
+	} else {
+		err = fmt.Errorf("%w; create the topic with weir topics create, or %s", err, otherStore)
 	}
 	if err != nil {
 		return l.classify(err)
 	}
 	return nil
 }
+
+// otherStore is the way on for a job that cannot have its topic.
+const otherStore = "set checkpoint.store to a bucket or a directory"
 
 // lookupFailed classifies the error of a metadata request. It reports a failed connection to a
 // broker as a kafka.ConnectError.

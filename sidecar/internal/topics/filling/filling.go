@@ -45,9 +45,7 @@ func create(ctx context.Context, cluster *kafka.Cluster, topic string) error {
 		return err
 	}
 
-	err := cluster.CreateTopic(ctx, kafka.NewTopic{
-		Name: topic, Partitions: 1, Replicas: -1, Settings: fill.TopicSettings(),
-	})
+	err := cluster.CreateTopic(ctx, kafka.NewTopic{Name: topic, Partitions: 1, Settings: fill.TopicSettings()})
 	if err != nil && !errors.Is(err, kafka.ErrTopicExists) {
 		return err
 	}
