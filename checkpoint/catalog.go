@@ -26,8 +26,12 @@ type Catalog struct {
 	job   string
 	// second is the store of scheduled savepoints, if that is another one.
 	second Store
-	mu     struct {
+	// storeOf locates the store of another job. It is nil if that is store.
+	storeOf func(job string) Location
+	mu      struct {
 		sync.Mutex
+		// others are the stores that Of has opened.
+		others []Store
 		// swept is when Collect last began to remove the leftovers of dead writers.
 		swept time.Time
 		// read caches the file lists of the manifests that the last Collect retained.
@@ -51,20 +55,38 @@ func NewCatalog(store Store, job string) (*Catalog, error) {
 // Close closes the connections of the catalog's stores. Catalogs made by [Catalog.Of] use the same
 // connections.
 func (c *Catalog) Close() {
-	for _, store := range []Store{c.store, c.second} {
+	c.mu.Lock()
+	stores := append([]Store{c.store, c.second}, c.mu.others...)
+	c.mu.Unlock()
+	for _, store := range stores {
 		if connected, ok := store.(interface{ Close() }); ok {
 			connected.Close()
 		}
 	}
 }
 
-// Of returns the catalog of another job in the same store.
+// FindOtherJobsBeside tells the catalog the location of its own store, from which those of other
+// jobs follow.
+func (c *Catalog) FindOtherJobsBeside(own Location) { c.storeOf = own.OfJob }
+
+// Of returns the catalog of another job.
 func (c *Catalog) Of(job string) (*Catalog, error) {
 	other, err := NewCatalog(c.store, job)
-	if err == nil {
-		other.second = c.second
+	if err != nil {
+		return nil, err
 	}
-	return other, err
+	other.second = c.second
+	if c.storeOf == nil || job == c.job {
+		return other, nil
+	}
+
+	if other.store, err = OpenToChange(c.storeOf(job)); err != nil {
+		return nil, err
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.mu.others = append(c.mu.others, other.store)
+	return other, nil
 }
 
 // Ref names a manifest without having read it.

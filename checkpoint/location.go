@@ -21,6 +21,16 @@ type Location struct {
 	Kafka *KafkaOptions
 	// Cloud is the store on Google Cloud Storage or in Azure's storage, or nil.
 	Cloud *cloud.Location
+	// OfJob returns the store of another job. It is nil if other jobs have this store too.
+	OfJob func(job string) Location
+}
+
+// Of returns the store in which the savepoints of another job are looked up.
+func (l Location) Of(job string) Location {
+	if l.OfJob == nil {
+		return l
+	}
+	return l.OfJob(job)
 }
 
 // IsDir reports whether the store is on a file system.

@@ -77,6 +77,8 @@ type Config struct {
 	clusters map[string]*Config
 	// origins tells, by path, where the value of each key comes from.
 	origins map[string]Origin
+	// storeDir is the directory of the default stores. It is "" if checkpoint.store is set.
+	storeDir string
 	// keyed caches the number of steps with state, which keyedOperators counts. It is nil except in
 	// the copy of a Config that the method Within returns.
 	keyed *int
@@ -91,7 +93,7 @@ type Config struct {
 type Checkpoint struct {
 	Interval         time.Duration `key:"interval" default:"1s" min:"10ms" max:"1h" flag:"checkpoint-interval" doc:"Time between two checkpoints; results become visible to read_committed readers at each. The first one comes 100ms after the start, so that a short stop does not cost an interval."`
 	IdleInterval     time.Duration `key:"idle_interval" default:"1m" min:"0s" max:"1h" doc:"Time between two checkpoints while the job reads no records; 0 keeps interval. The first record ends the pause. Weir uses a shorter time if kafka.transaction_timeout is less than about 1.6 times this value for each of the transactional_ids."`
-	Store            string        `key:"store" default:"file:///var/lib/weir/checkpoints" flag:"checkpoint-store" doc:"Location of checkpoints and savepoints, as a URL: file:///PATH for a directory, s3://BUCKET/PREFIX, gs://BUCKET/PREFIX or abfss://CONTAINER@HOST/PREFIX for a bucket that checkpoint.s3, gcs or azure configures, or kafka://TOPIC for a topic at kafka.brokers. The job cannot resume without it, so it must outlive the machine."`
+	Store            string        `key:"store" flag:"checkpoint-store" doc:"Location of checkpoints and savepoints, as a URL: file:///PATH for a directory, s3://BUCKET/PREFIX, gs://BUCKET/PREFIX or abfss://CONTAINER@HOST/PREFIX for a bucket that checkpoint.s3, gcs or azure configures, or kafka://TOPIC for a topic at kafka.brokers. The job cannot resume without it, so it must outlive the machine. The default is kafka://JOB-weir-checkpoints. It is file:///var/lib/weir/checkpoints for a bounded run, with at_least_once, and for a job that has its checkpoints there."`
 	Guarantee        string        `key:"guarantee" default:"exactly_once" enum:"exactly_once|at_least_once" doc:"exactly_once writes each checkpoint's results in one transaction; at_least_once uses no transactions, so results are visible at once and may be repeated after a failure."`
 	Alignment        string        `key:"alignment" default:"aligned" enum:"aligned|unaligned" doc:"Barrier handling at an operator with several inputs: aligned blocks an input until the other barriers arrive; unaligned does not wait and stores the in-flight records in the checkpoint, so their results may reach one output a checkpoint later than another."`
 	AlignmentTimeout time.Duration `key:"alignment_timeout" default:"0s" min:"0s" max:"1h" doc:"Time after which an aligned checkpoint becomes unaligned. 0 means never, or 1s in a pipeline with call or retry."`

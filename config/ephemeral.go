@@ -60,14 +60,10 @@ func (c *Config) validateEphemeral(check checker) {
 }
 
 // validateSharedStore refuses a checkpoint store that is certain to be lost with an ephemeral
-// instance: the default directory, or one inside state.dir. It cannot tell whether any other
-// directory is shared by all instances. That is found out when the second instance joins.
+// instance, because it is inside state.dir. It cannot tell whether any other directory is shared by
+// all instances. That is found out when the second instance joins.
 func (c *Config) validateSharedStore(check checker) {
 	const shared = "expected the URL of a bucket, kafka://TOPIC, or file:///PATH on a volume that all instances share"
-	if c.Origin("checkpoint.store").Layer == "default" {
-		check(false, "checkpoint.store", "is missing, and the default directory is lost with an ephemeral instance; "+shared)
-		return
-	}
 	if _, inKafka := c.Checkpoint.Topic(); inKafka {
 		return
 	}

@@ -29,7 +29,6 @@ func TestEphemeralMistakes(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
 		{ephemeral() + sharedStore, "cluster.expect: is missing"},
 		{ephemeral("expect: 0") + sharedStore, "cluster.expect: is 0, expected"},
-		{ephemeral("expect: 3"), "checkpoint.store: is missing, and the default directory is lost"},
 		{ephemeral("expect: 3") + "checkpoint: {store: 'file:///var/lib/weir/state/c'}\n", "is in state.dir"},
 		{
 			ephemeral("expect: 3") + "checkpoint: {store: 'file:///shared', guarantee: at_least_once}\n",

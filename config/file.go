@@ -49,6 +49,8 @@ type document struct {
 	local bool
 	// pipelineOnly tolerates errors in the settings that do not shape the pipeline.
 	pipelineOnly bool
+	// bounded is true for a run with --until.
+	bounded bool
 	// verbs are the verbs that operators may use.
 	verbs *topology.Registry
 	// ownSections caches the result of the method document.sections if verbs is not nil.

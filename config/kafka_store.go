@@ -26,6 +26,9 @@ func (c *Config) validateStore(check checker) {
 		return
 	}
 
+	if c.HasDefaultStore() && !isResourceName(c.Job) { // the name of the job has its own error
+		return
+	}
 	if topic == "" || !isResourceName(topic) { // the value may hold a password, so it is not repeated
 		check(false, key, "names no topic, expected kafka://TOPIC with letters, digits, dot, dash and underscore; "+
 			"the brokers and the login are those of the section kafka")

@@ -50,6 +50,8 @@ type Options struct {
 	// PipelineOnly tolerates unset variables, missing files and incomplete sections in the settings that
 	// do not shape the pipeline. Such a Config must not be used to reach Kafka, a store or a service.
 	PipelineOnly bool
+	// Bounded is true for a run with --until, which has another default store.
+	Bounded bool
 	// Network replaces the real network. It is nil except in Weir's own tests.
 	Network tcp.Network
 }
@@ -79,7 +81,7 @@ func Load(o Options) (*Config, error) {
 	}
 	d := parseDocument(o.File, text)
 	d.verbs, d.skipSecrets, d.pipelineOnly = o.Verbs, o.SkipSecrets, o.PipelineOnly
-	d.network = o.Network
+	d.network, d.bounded = o.Network, o.Bounded
 	return d.config(o.Flags)
 }
 
@@ -152,6 +154,7 @@ func (d *document) config(flags *pflag.FlagSet) (*Config, error) {
 	d.cutDigitsOfScript(&c.Spec)
 	c.resolveCompiler()
 	c.Graph = d.compile(c.Spec)
+	c.resolveStore(DefaultStoreDir, d.bounded || c.ScriptBound() != "")
 	// A variable or a flag on another machine could correct the errors that validate finds, so they
 	// all count as unresolved.
 	first := len(d.faults)

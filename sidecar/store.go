@@ -2,9 +2,11 @@ package sidecar
 
 import (
 	"context"
+	"path/filepath"
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/base/private"
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/sidecar/internal/instance/storeio"
 	"github.com/weirstream/weir/sidecar/internal/state/ops"
@@ -17,6 +19,13 @@ func CheckpointLocation(c *config.Config) checkpoint.Location {
 	l := storeLocation(&c.Checkpoint, c.Network)
 	if l.Kafka != nil {
 		l.Kafka.Connection = connection(c, "kafka", c.Network)
+	}
+	if c.HasDefaultStore() {
+		l.OfJob = func(job string) checkpoint.Location {
+			other := *c
+			other.Checkpoint.Store = c.StoreOf(job)
+			return CheckpointLocation(&other)
+		}
 	}
 	return l
 }
@@ -37,6 +46,9 @@ func OpenStore(ctx context.Context, s Settings) (*checkpoint.Catalog, error) {
 // store (restore.CheckNewStore).
 func (j *Job) openStore(ctx context.Context) (*checkpoint.Catalog, error) {
 	s := *j.settings
+	if s.Checkpoint.Store.IsDir() {
+		private.Restrict(filepath.Join(s.Checkpoint.Store.Dir, s.Job))
+	}
 	if s.Checkpoint.Store.Kafka != nil {
 		topic := *s.Checkpoint.Store.Kafka
 		topic.BeforeCreate = func(ctx context.Context, brokers *kafka.Cluster) error {

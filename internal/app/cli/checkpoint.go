@@ -44,13 +44,18 @@ func openCatalogFor(c *config.Config, changes bool) (*checkpoint.Catalog, error)
 	if changes {
 		open = checkpoint.OpenToChange
 	}
-	store, err := open(sidecar.CheckpointLocation(c))
+	location := sidecar.CheckpointLocation(c)
+	store, err := open(location)
 	if err != nil {
 		return nil, fmt.Errorf("there is no checkpoint store: %w; it was deleted, the job has not run yet, "+
 			"or checkpoint.store names another directory", err)
 	}
 	catalog, err := checkpoint.NewCatalog(store, c.Job)
-	if second := sidecar.SavepointLocation(c); err == nil && second != nil {
+	if err != nil {
+		return nil, err
+	}
+	catalog.FindOtherJobsBeside(location)
+	if second := sidecar.SavepointLocation(c); second != nil {
 		err = catalog.FindScheduledIn(*second)
 	}
 	return catalog, err

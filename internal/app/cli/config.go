@@ -88,6 +88,7 @@ func loadWith(cmd *cobra.Command, file string, flags *pflag.FlagSet) (*config.Co
 	c, err := config.Load(config.Options{
 		File: file, Flags: flags, Verbs: programOf(cmd.Context()).Verbs,
 		SkipSecrets: cmd.Annotations[needsSecrets] == "", Network: programOf(cmd.Context()).Network,
+		Bounded: cmd.Flags().Changed("until"),
 	})
 	if err != nil {
 		return nil, usageError{err}

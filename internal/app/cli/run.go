@@ -37,8 +37,8 @@ then: the next start resumes from the last committed checkpoint.
 With --until, the job processes its input up to a fixed end, closes its windows, waits for its destinations and exits with
 status 0. If it is stopped earlier, the status is 4 and the same command continues it.
 
-State and checkpoints are below /var/lib/weir by default. If you cannot write there, set checkpoint.store.
-With --checkpoint-store kafka://TOPIC, the job needs only Kafka. Without FILE, the script is the text of WEIR__SQL.`,
+A new job keeps its checkpoints in the topic JOB-weir-checkpoints, unless checkpoint.store names another place. A bounded
+run and a job with at_least_once keep them in /var/lib/weir/checkpoints. Without FILE, the script is the text of WEIR__SQL.`,
 		Example: `  weir init job.sql
   weir run job.sql --brokers localhost:9092`,
 		Args: arguments(cobra.MaximumNArgs(1)),

@@ -15,8 +15,8 @@ import (
 	"github.com/weirstream/weir/config"
 )
 
-// This file deals with a user who may not write to /var/lib/weir, where the state and the
-// checkpoints are by default.
+// This file deals with a user who may not write to /var/lib/weir, where the state is by
+// default, and the checkpoints of some jobs.
 
 // userDir is what messages suggest in place of the default directories, as a shell reads it.
 const userDir = "$HOME/.local/state/weir"
@@ -54,7 +54,7 @@ func useHomeForState(c *config.Config, canCreate func(dir string) bool) {
 // them.
 func explainDefaultDirs(err error, c *config.Config, canCreate func(dir string) bool) error {
 	state := defaultOf("state.dir")
-	systemDir := filepath.Dir(state) // also holds the default of checkpoint.store
+	systemDir := filepath.Dir(state) // also holds config.DefaultStoreDir
 	failed, ok := errors.AsType[*fs.PathError](err)
 	// Only a mkdir in systemDir counts, and only if it lacked permission or met a read-only file
 	// system.
@@ -66,7 +66,7 @@ func explainDefaultDirs(err error, c *config.Config, canCreate func(dir string) 
 	if c.State.Dir == state && !canCreate(state) {
 		keys, variables = append(keys, "state.dir"), append(variables, `WEIR__STATE__DIR="`+userDir+`/state"`)
 	}
-	if c.Checkpoint.Store == defaultOf("checkpoint.store") && !canCreate(c.Checkpoint.Dir()) {
+	if c.Checkpoint.Store == "file://"+config.DefaultStoreDir && !canCreate(config.DefaultStoreDir) {
 		keys = append(keys, "checkpoint.store")
 		variables = append(variables, `WEIR__CHECKPOINT__STORE="file://`+userDir+`/checkpoints"`)
 	}

@@ -30,7 +30,7 @@ func TestDefaultDirsAreExplainedInOneLine(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		c.Checkpoint.Store = cmp.Or(test.store, c.Checkpoint.Store)
+		c.Checkpoint.Store = cmp.Or(test.store, "file://"+config.DefaultStoreDir)
 		err = fmt.Errorf("state.dir: %w", &fs.PathError{Op: "mkdir", Path: cmp.Or(test.path, systemDir), Err: test.cause})
 		got := explainDefaultDirs(err, c, func(dir string) bool { return dir == test.writable }).Error()
 		if strings.Contains(got, state) != test.wantState || strings.Contains(got, store) != test.wantStore ||

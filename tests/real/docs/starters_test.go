@@ -10,7 +10,7 @@ import (
 	"github.com/weirstream/weir/tests/ports"
 )
 
-// createStarter fails unless the checkpoints go to Kafka. The default directory needs root.
+// createStarter fails unless the checkpoints go to Kafka.
 const createStarter = `
 $ weir init $INIT
 ...

@@ -110,14 +110,13 @@ func (e *MissingStoreError) OperatorDecides() bool { return true }
 // LacksCheckpoint returns true; see package absence.
 func (e *MissingStoreError) LacksCheckpoint() bool { return true }
 
-// EmptyStoreError means that the checkpoint store has no files of a job that has run on this
-// machine. With transactions, the ledger would reveal the loss. Without them, the job would
-// otherwise start from scratch unnoticed.
+// EmptyStoreError means that the checkpoint store has no files of a job that has committed
+// before. Without transactions, the job would otherwise start from scratch unnoticed.
 type EmptyStoreError struct{ Job, Store string }
 
 // Error names the remedies for a wrong or unmounted store, and for a lost one.
 func (e *EmptyStoreError) Error() string {
-	return fmt.Sprintf("checkpoint.store: %s has nothing of job %s, which has had checkpoints on this machine: "+
+	return fmt.Sprintf("checkpoint.store: %s has nothing of job %s, which has had checkpoints: "+
 		checkStore+". %s. Otherwise the job starts "+
 		"from scratch, with empty state", e.Store, e.Job, restoreBackup)
 }

@@ -33,7 +33,11 @@ func Open(ctx context.Context, s *settings.Settings) (*checkpoint.Catalog, error
 	}
 
 	catalog, err := checkpoint.NewCatalog(store, s.Job)
-	if err == nil && s.Savepoints.Store != nil {
+	if err != nil {
+		return nil, err
+	}
+	catalog.FindOtherJobsBeside(s.Checkpoint.Store)
+	if s.Savepoints.Store != nil {
 		err = catalog.FindScheduledIn(*s.Savepoints.Store)
 	}
 	return catalog, err

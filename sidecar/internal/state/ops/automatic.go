@@ -34,6 +34,7 @@ func OpenSavepoint(
 
 	if job != "" {
 		s.Job = path.Clean(job)
+		s.Checkpoint.Store = s.Checkpoint.Store.Of(s.Job)
 	}
 	failed := writeAutomatic(ctx, &s, short)
 	saved, err = stored.FindSavepoint(ctx, catalog, name) // another process may have been faster
