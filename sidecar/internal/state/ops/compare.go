@@ -58,8 +58,9 @@ func CompareSavepoint(
 		return nil, err
 	}
 	c, err := compareSavepoint(ctx, &s, stored.Savepoint{Saved: saved}, saved.Cursors)
-	if err != nil {
-		return nil, err
+	// The store of a new job, which starts from the savepoint of another, may not exist yet.
+	if err != nil || saved.Job != s.Job {
+		return c, err
 	}
 	return c, c.compareStarts(ctx, &s, catalog, saved.Positions)
 }
