@@ -87,14 +87,17 @@ test-rest: ## the quick tests of the packages that "make test" leaves out
 	@$(GO_TEST) -short $(call quick_packages,omitted)
 
 STORED_RELEASES := ./tests/released/stored ./tests/released/interfaces ./tests/released/internal/...
-.PHONY: test-released add-release
-test-released: ## the working tree against the stored state and the stored interfaces of each release
-	$(GO_TEST) -count=1 -tags integration -skip '^TestRecord' $(STORED_RELEASES)
+.PHONY: test-released add-release record-interfaces
+test-released: ## the working tree against the stored state of each release, and the recorded interfaces
+	$(GO_TEST) -count=1 -tags integration $(STORED_RELEASES)
 
-add-release: ## builds COMMIT=, and stores its state and its interfaces for test-released
+add-release: ## builds COMMIT=, and stores its state for test-released
 	@[ '$(origin COMMIT)' = 'command line' ] || { echo 'Name the release, as in: make add-release COMMIT=be179e9' >&2; exit 2; }
 	commit=$$(git rev-parse --verify '$(COMMIT)^{commit}') && \
-	RELEASE=$${commit:0:7} $(GO) test -count=1 -v -timeout 1h -tags integration -run '^TestRecord' ./tests/released/...
+	RELEASE=$${commit:0:7} $(GO) test -count=1 -v -timeout 1h -tags integration -run '^TestRecordFixtures' ./tests/released/compat
+
+record-interfaces: ## records the names that the manual shows; a removal needs an upgrade step
+	$(GO) test -count=1 -tags integration ./tests/released/interfaces -update
 
 .PHONY: release-check
 release-check: ## all checks that are too slow for .ci/run; PARTS=list shows them, PARTS='race site' runs some, LONG=1 adds the longest

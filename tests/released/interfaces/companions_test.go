@@ -10,39 +10,36 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// The Python SDK needs an interpreter, so it has its own test: TestReleasedPythonSDKIsKept.
-func TestReleasedSDKsAndChartAreKept(t *testing.T) {
+// The Python SDK needs an interpreter, so it has its own test: TestThePythonSDKIsKept.
+func TestSDKsAndChartAreKept(t *testing.T) {
 	requireKept(t, companionsFile, observeCompanions(t, root))
 }
 
-func TestEachPartOfTheCompanionsIsObserved(t *testing.T) {
-	release("049076b").requireStored(t, companionsFile,
+func TestEachPartIsRecorded(t *testing.T) {
+	requireRecorded(t, companionsFile,
 		"TypeScript value App", "TypeScript type Context", "TypeScript App.handler", "TypeScript Context.setTimer",
 		"TypeScript Event.binaryKey", "TypeScript Event.kind", "TypeScript ServeOptions.port?",
 		"key chart.upgradeCheck.timeoutSeconds", "value chart.mode = deployment", "field values.yaml .volume.size as string",
-	)
-	release("049076b").requireStored(t, pythonFile,
-		"Python Reject", "Python Reject is a subclass of Exception", "Python Event.timer", "Python Context.now",
-		"Python Context.emit takes the keyword to", "Python App has a default for token",
-	)
-	release("28af074").requireStored(t, companionsFile,
 		"TypeScript View.follow", "TypeScript ViewError.reason", "TypeScript Page.checkpoint",
 		"key views.openapi.yaml get /api/v1/views/{view} 200.next",
 		"key views.openapi.yaml get /api/v1/views/{view} event changes.changes",
 		"parameter views.openapi.yaml get /api/v1/views/{view} min_checkpoint in query",
 	)
-	release("28af074").requireStored(t, pythonFile,
+	requireRecorded(t, pythonFile,
+		"Python Reject", "Python Reject is a subclass of Exception", "Python Event.timer", "Python Context.now",
+		"Python Context.emit takes the keyword to", "Python App has a default for token",
 		"Python View takes the keyword url", "Python ViewError.reason", "Python Page.checkpoint",
 	)
+	requireRecorded(t, apiFile, "weir.WithVersion func(string, string) weir.Option", "record.Position.Offset int64")
 }
 
-// requireStored fails the test unless a file of the release has the given names.
-func (r release) requireStored(t *testing.T, file string, names ...string) {
+// requireRecorded fails the test unless a file of the recording has the given names.
+func requireRecorded(t *testing.T, file string, names ...string) {
 	t.Helper()
-	stored := r.names(t, file)
+	stored := recorded(t, file)
 	for _, name := range names {
 		if !stored[name] {
-			t.Errorf("%s of %s lacks %q", file, r, name)
+			t.Errorf("%s lacks %q", file, name)
 		}
 	}
 }

@@ -3,6 +3,7 @@ package interfaces
 import (
 	"encoding/json"
 	"fmt"
+	"io"
 	"maps"
 	"path"
 	"path/filepath"
@@ -10,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/weirstream/weir"
 )
 
 // archive maps the paths of text files to their contents. In its stored form, each file follows a line
@@ -18,13 +21,55 @@ type archive map[string]string
 
 var archiveHeader = regexp.MustCompile(`(?m)^-- (\S+/\S+) --\n`)
 
-func (r release) examples(t *testing.T) archive {
-	text := readFile(t, r.path(examplesFile))
+// recordedExamples returns the examples and starter files of the recording. With -update, it first
+// records those of the working tree.
+func recordedExamples(t *testing.T) archive {
+	if *update {
+		writeFile(t, recordedPath(examplesFile), currentExamples(t).text(t))
+	}
+	text := readFile(t, recordedPath(examplesFile))
 	files, contents := archive{}, archiveHeader.Split(text, -1)
 	for i, header := range archiveHeader.FindAllStringSubmatch(text, -1) {
 		files[header[1]] = contents[i+1]
 	}
 	return files
+}
+
+// unusedExample matches the files of the examples that no test here reads.
+var unusedExample = regexp.MustCompile(`(\.(md|py|ts|java|test\.yaml)|_test\.go|/expected\.txt|/tsconfig\.json)$`)
+
+// currentExamples returns the examples and starter files of the working tree. It leaves out a
+// pipeline that the standard binary does not accept, such as one that needs a Go function.
+func currentExamples(t *testing.T) archive {
+	files, examples := archive{}, filepath.Join(root, "examples")
+	for _, name := range glob(t, examples, "*/*.*") {
+		required := path.Base(name) == "pipeline.yaml" || strings.HasPrefix(name, "nexmark/") && path.Ext(name) == ".yaml"
+		validate := []string{"validate", "--offline", filepath.Join(examples, name)}
+		if unusedExample.MatchString(name) ||
+			isPipeline(name) && !required && weir.Run(t.Context(), validate, io.Discard, io.Discard) != 0 {
+			continue
+		}
+		files[name] = readFile(t, examples, name)
+	}
+
+	for _, name := range glob(t, commands, "starter.*") {
+		if isPipeline(name) {
+			files["starter/"+name] = readFile(t, commands, name)
+		}
+	}
+	return files
+}
+
+// text returns the stored form of the archive.
+func (a archive) text(t *testing.T) string {
+	var text strings.Builder
+	for _, name := range slices.Sorted(maps.Keys(a)) {
+		if archiveHeader.MatchString(a[name]) {
+			t.Fatalf("%s has a line that looks like the start of a file", name)
+		}
+		fmt.Fprintf(&text, "-- %s --\n%s\n", name, strings.TrimSuffix(a[name], "\n"))
+	}
+	return text.String()
 }
 
 // extract writes the files into a new directory.
@@ -41,13 +86,9 @@ func isPipeline(name string) bool {
 	return path.Ext(name) == ".sql" || path.Ext(name) == ".yaml" && !strings.HasSuffix(name, "test.yaml")
 }
 
-func TestReleasedPipelinesStayValid(t *testing.T) {
-	forEach(t, func(t *testing.T, r release) { runExamples(t, workingTree, r) })
-}
-
-// runExamples validates the stored pipelines of a release, and runs their test files.
-func runExamples(t *testing.T, run program, r release) {
-	examples := r.examples(t)
+// TestRecordedPipelinesStayValid validates the recorded pipelines, and runs their test files.
+func TestRecordedPipelinesStayValid(t *testing.T) {
+	examples := recordedExamples(t)
 	t.Chdir(examples.extract(t))
 	var pipelines, tests []string
 	for _, name := range slices.Sorted(maps.Keys(examples)) {
@@ -57,46 +98,23 @@ func runExamples(t *testing.T, run program, r release) {
 			tests = append(tests, name)
 		}
 	}
-	if len(pipelines) == 0 {
-		t.Fatal("no example is stored")
+	if len(pipelines) == 0 || len(tests) == 0 {
+		t.Fatal("no example or no test file is recorded")
 	}
 
-	run(t, slices.Concat(r.validateCommand(t), pipelines, []string{everyKey})...)
-	if !r.names(t, namesFile)["command weir test"] {
-		return
-	}
-	if len(tests) == 0 {
-		t.Fatal("no test file is stored")
-	}
-	run(t, append([]string{"test"}, tests...)...)
+	workingTree(t, slices.Concat([]string{"validate", "--offline", everyKey}, pipelines)...)
+	workingTree(t, append([]string{"test"}, tests...)...)
 }
 
-// validateCommand returns the arguments that validate the release's examples without a server. Since
-// the second release, an example names a schema registry.
-func (r release) validateCommand(t *testing.T) []string {
-	if r.names(t, namesFile)["flag weir validate --offline"] {
-		return []string{"validate", "--offline"}
-	}
-	return []string{"validate"}
-}
-
-// TestReleasedProgramsCompile compiles the Go programs among the examples as packages of the working
+// TestRecordedProgramsCompile compiles the Go programs among the examples as packages of the working
 // tree. It does not link them.
-func TestReleasedProgramsCompile(t *testing.T) {
-	var programs []archive
+func TestRecordedProgramsCompile(t *testing.T) {
 	added, packages := map[string]string{}, []string{}
-	for _, r := range releases(t) {
-		for name, files := range r.examples(t).programs() {
-			if slices.ContainsFunc(programs, func(other archive) bool { return maps.Equal(other, files) }) {
-				continue
-			}
-			programs = append(programs, files)
-
-			pkg, dir := fmt.Sprintf("./released-%s/%s", r, name), files.extract(t)
-			packages = append(packages, pkg)
-			for file := range files {
-				added[filepath.Join(root, pkg, file)] = filepath.Join(dir, file)
-			}
+	for name, files := range recordedExamples(t).programs() {
+		pkg, dir := "./recorded/"+name, files.extract(t)
+		packages = append(packages, pkg)
+		for file := range files {
+			added[filepath.Join(root, pkg, file)] = filepath.Join(dir, file)
 		}
 	}
 	if len(packages) == 0 {

@@ -4,27 +4,21 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 )
 
-func TestReleasedExpressionsKeepTheirResults(t *testing.T) { requireResults(t, expressionsFile) }
-
-func TestReleasedSQLFunctionsKeepTheirResults(t *testing.T) { requireResults(t, sqlFile) }
-
-// results maps expressions to their values as JSON.
-type results map[string]string
-
-// results reads a stored file, which has an expression, a tab and the value on each line.
-func (r release) results(t *testing.T, file string) results {
-	stored := results{}
-	for line := range r.names(t, file) {
-		expression, value, _ := strings.Cut(line, "\t")
-		stored[expression] = value
-	}
-	return stored
+func TestExpressionsKeepTheirResults(t *testing.T) {
+	requireResults(t, expressionsFile, documentedExpressions)
 }
+
+func TestSQLFunctionsKeepTheirResults(t *testing.T) { requireResults(t, sqlFile, documentedSQL) }
+
+// results maps expressions to their values as JSON. Its file has an expression, a tab and the value
+// on each line.
+type results map[string]string
 
 // changedIn returns a finding for each expression that has another value in current.
 func (r results) changedIn(current results) (findings []string) {
@@ -36,14 +30,60 @@ func (r results) changedIn(current results) (findings []string) {
 	return findings
 }
 
-// requireResults evaluates the expressions of all releases once, and compares the values with each.
-func requireResults(t *testing.T, file string) {
-	all := results{}
-	for _, r := range releases(t) {
-		maps.Copy(all, r.results(t, file))
+// requireResults compares the values of the recorded expressions with the recorded ones. With
+// -update, it first records the expressions that documented returns.
+func requireResults(t *testing.T, file string, documented func(*testing.T) []string) {
+	if *update {
+		s := surface{}
+		for expression, value := range evaluate(t, workingTree, documented(t)) {
+			s.add("%s\t%s", expression, value)
+		}
+		writeFile(t, recordedPath(file), s.text())
 	}
-	current := evaluate(t, workingTree, slices.Sorted(maps.Keys(all)))
-	forEach(t, func(t *testing.T, r release) { r.reject(t, r.results(t, file).changedIn(current)) })
+
+	stored := results{}
+	for line := range recorded(t, file) {
+		expression, value, _ := strings.Cut(line, "\t")
+		stored[expression] = value
+	}
+	reject(t, stored.changedIn(evaluate(t, workingTree, slices.Sorted(maps.Keys(stored)))))
+}
+
+// These match a row of the pages on functions and on SQL functions, and capture the example.
+var (
+	functionExample = regexp.MustCompile("(?m)^\\| `\\w+\\(.* \\| `(.*)` is `.*` \\|$")
+	sqlExample      = regexp.MustCompile("(?m)^\\| `.* \\| `(.*)` is `.*` \\|$")
+)
+
+// documentedExpressions returns testdata/expressions.txt, and the manual's example of each function.
+func documentedExpressions(t *testing.T) []string {
+	expressions := lines(readFile(t, testdata, "expressions.txt"))
+	expressions = slices.DeleteFunc(expressions, func(line string) bool { return line[0] == '#' })
+
+	text := page(t, "functions.md")
+	examples := functionExample.FindAllStringSubmatch(text, -1)
+	if rows := strings.Count(text, "\n| `"); rows == 0 || len(examples) != rows {
+		t.Fatalf("found %d examples for %d functions", len(examples), rows)
+	}
+	for _, m := range examples {
+		expressions = append(expressions, m[1])
+	}
+	return expressions
+}
+
+// documentedSQL returns the manual's example of each operator and function of SQL.
+func documentedSQL(t *testing.T) (examples []string) {
+	text, _, _ := strings.Cut(page(t, "sql-functions.md"), "\n## Differences from Flink")
+
+	// The page escapes bars, and some of its examples read a column.
+	runnable := strings.NewReplacer(`\|`, "|", "(id)", "(id::INT)", "(id,", "(id::INT,")
+	for _, m := range sqlExample.FindAllStringSubmatch(text, -1) {
+		examples = append(examples, fmt.Sprintf("sql(%q)", runnable.Replace(m[1])))
+	}
+	if rows := strings.Count(text, "` |\n"); rows == 0 || len(examples) != rows {
+		t.Fatalf("found %d of %d examples", len(examples), rows)
+	}
+	return examples
 }
 
 func TestAChangedResultIsFound(t *testing.T) {

@@ -4,13 +4,13 @@ import (
 	"bytes"
 	"os"
 	"regexp"
-	"slices"
+	"strings"
 	"testing"
 
 	"github.com/weirstream/weir/tests/released/interfaces/internal/probe"
 )
 
-// observe collects everything that a version shows to a user without a broker.
+// observe collects everything that Weir shows to a user without a broker.
 func observe(t *testing.T, run program, probed *probe.Result) surface {
 	s := surface{}
 	s.addCommand(t, run)
@@ -29,30 +29,24 @@ func observe(t *testing.T, run program, probed *probe.Result) surface {
 	return s
 }
 
-// probeWorkingTree runs the probe with each cause that a release has in the label of a metric.
+// probeWorkingTree runs the probe with the cause of each notice, which is the label of a metric.
 func probeWorkingTree(t *testing.T) *probe.Result {
-	label := regexp.MustCompile(`(?m)^label \w+ cause=(\w+)$`)
 	var causes []string
-	for _, r := range releases(t) {
-		for _, m := range label.FindAllStringSubmatch(readFile(t, r.path(namesFile)), -1) {
-			causes = append(causes, m[1])
-		}
+	for _, m := range regexp.MustCompile(`\w: +"(\w+)"`).FindAllStringSubmatch(
+		readFile(t, root, "internal/report/notice/cause.go"), -1) {
+		causes = append(causes, m[1])
 	}
-	slices.Sort(causes)
-
-	result, err := probe.Run(t.Context(), slices.Compact(causes))
+	result, err := probe.Run(t.Context(), causes)
 	must(t, err)
 	return result
 }
 
-func TestReleasedInterfaceIsKept(t *testing.T) {
+func TestCommandsSettingsAndRoutesAreKept(t *testing.T) {
 	current := observe(t, workingTree, probeWorkingTree(t))
 	requireKept(t, namesFile, current)
 
-	// Otherwise the next release would be stored without that metric.
-	t.Run("the probe sees every documented metric", func(t *testing.T) {
-		current.requireMetrics(t, readFile(t, root, "docs/reference/metrics.md"))
-	})
+	// Otherwise the next recording would lack that metric.
+	t.Run("the probe sees every documented metric", func(t *testing.T) { current.requireMetrics(t, page(t, "metrics.md")) })
 }
 
 // requireMetrics fails the test if s lacks a metric of a reference page.
@@ -68,17 +62,32 @@ func (s surface) requireMetrics(t *testing.T, page string) {
 	}
 }
 
-// TestReleasedJSONTagsAreKept covers the fields that commands print only in rare cases, such as a
+// TestJSONTagsAreKept covers the fields that commands print only in rare cases, such as a
 // damaged checkpoint. It is a weak check, because it accepts the name in any struct of the program.
 // This test's binary contains the program, and has no JSON tags of its own.
-func TestReleasedJSONTagsAreKept(t *testing.T) {
+func TestJSONTagsAreKept(t *testing.T) {
+	if *update {
+		writeFile(t, recordedPath(tagsFile), tagsOfCommands(t).text())
+	}
+
 	path, err := os.Executable()
 	must(t, err)
 	binary, err := os.ReadFile(path)
 	must(t, err)
 	current := surface{}
 	current.addJSONTags(binary)
-	requireKept(t, tagsFile, current)
+	reject(t, recorded(t, tagsFile).missingFrom(current))
+}
+
+// tagsOfCommands returns the JSON tags in the source of the commands.
+func tagsOfCommands(t *testing.T) surface {
+	s := surface{}
+	for _, name := range glob(t, commands, "*.go") {
+		if !strings.HasSuffix(name, "_test.go") {
+			s.addJSONTags([]byte(readFile(t, commands, name)))
+		}
+	}
+	return s
 }
 
 func (s surface) addJSONTags(text []byte) {

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestReleasedPythonSDKIsKept(t *testing.T) {
+func TestThePythonSDKIsKept(t *testing.T) {
 	requireKept(t, pythonFile, observePython(t, root))
 }
 

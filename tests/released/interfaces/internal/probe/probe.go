@@ -1,11 +1,6 @@
 // Package probe requests each route of the HTTP server, and returns the responses together with the
 // pipeline schema. Every field of the served documents is set, so optional JSON fields and conditional
 // metrics appear too.
-//
-// The tests call the package in the working tree, and TestRecordRelease compiles it into an earlier
-// release of Weir. It therefore imports only public packages. Each file named with_FEATURE.go has a
-// function that uses a feature which the first release lacks. For a release without that feature,
-// TestRecordRelease replaces the function by an empty one.
 package probe
 
 import (

@@ -6,7 +6,7 @@ import (
 	"github.com/weirstream/weir/admin"
 )
 
-// withNotices adds the notices and the latest records of sinks, which came in 23b9540.
+// withNotices adds the notices and the latest records of sinks.
 func withNotices(s *setup) {
 	for _, cause := range s.causes {
 		s.status.Notices = append(s.status.Notices, admin.Notice{Node: "x", Cause: cause, Count: 1})

@@ -7,8 +7,7 @@ import (
 	"github.com/weirstream/weir/admin"
 )
 
-// withPage adds the web page, and the other routes that came with it in Weir 0.2.0 (commit
-// 049076b).
+// withPage adds the web page, and the routes that it uses.
 func withPage(s *setup) {
 	s.options.Savepoints, s.options.DeadLetters, s.options.Handover = job{}, job{}, job{}
 	s.requests = append(s.requests,

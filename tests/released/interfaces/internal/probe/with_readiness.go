@@ -2,7 +2,7 @@ package probe
 
 import "github.com/weirstream/weir/admin"
 
-// withReadiness adds the health routes that wait for views, which came in be179e9. The status gets
+// withReadiness adds the health routes that wait for views. The status gets
 // a view that is still loading, so /healthz fails with the parameter views=1, and only with it.
 func withReadiness(s *setup) {
 	s.status.Views = append(s.status.Views, admin.View{Instance: s.status.Instance, Declared: true, State: "loading"})

@@ -6,7 +6,7 @@ import (
 	"github.com/weirstream/weir/admin"
 )
 
-// withViews adds the metrics and the paths of views, which came in 28af074. Real replies would need
+// withViews adds the metrics and the paths of views. Real replies would need
 // a running job, so the stub sends empty ones. The tests take the names of their fields from the
 // OpenAPI document instead.
 func withViews(s *setup) {
