@@ -42,7 +42,6 @@ type book struct {
 func prepare(tree fs.FS) (map[string]string, error) {
 	b := &book{tree: tree, files: map[string]string{}}
 	b.readContents()
-	b.addRedirects()
 	b.files["SUMMARY.md"] = b.summary.String()
 	for _, page := range b.pages {
 		b.files[page] = b.convert(page)
@@ -110,7 +109,7 @@ func (b *book) resolve(page, link string) string {
 	file, _, _ := strings.Cut(link, "#")
 	target := path.Join(path.Dir(page), file)
 	// A link within the page, to another site, or to a page that the site has works as it is.
-	if file == "" || strings.Contains(file, "://") || slices.Contains(b.pages, target) || b.isRedirect(target) {
+	if file == "" || strings.Contains(file, "://") || slices.Contains(b.pages, target) {
 		return link
 	}
 

@@ -40,19 +40,6 @@ func TestMissingTargetsAreReported(t *testing.T) {
 	}
 }
 
-func TestAMovedPageBecomesARedirect(t *testing.T) {
-	tree := treeWith("# A\n[former](old/b.md)\n")
-	tree["docs/old/b.md"] = &fstest.MapFile{Data: []byte("# A\n\nThis page has moved to [docs/a.md](../a.md).\n")}
-
-	got, err := prepare(tree)
-	if redirect := got["docs/old/b.html"]; err != nil || !strings.Contains(redirect, `href="../a.html"`) {
-		t.Errorf("the former address has %q: %v", redirect, err)
-	}
-	if strings.Contains(got["SUMMARY.md"], "old") {
-		t.Errorf("the navigation lists the former address:\n%s", got["SUMMARY.md"])
-	}
-}
-
 func TestAPictureOutsideTheManualIsCopied(t *testing.T) {
 	tree := treeWith("![plot](../plot.svg)")
 	tree["plot.svg"] = &fstest.MapFile{Data: []byte("<svg/>")}

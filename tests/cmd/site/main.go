@@ -4,7 +4,7 @@
 //
 // The pages are written to be read in the repository. This command copies those that
 // docs/README.md lists to DIRECTORY, with their pictures, and writes that list as SUMMARY.md. A
-// link to any other file becomes a link to the repository. A page that has moved becomes a redirect.
+// link to any other file becomes a link to the repository.
 package main
 
 import (

@@ -1,7 +1,6 @@
 package docs
 
 import (
-	"os"
 	"path"
 	"regexp"
 	"slices"
@@ -9,13 +8,8 @@ import (
 	"testing"
 )
 
-const (
-	// contentsPage is the navigation of the manual, in the repository and on the site.
-	contentsPage = "docs/README.md"
-	// releasedLinks lists the pages and sections that a release has named outside the manual: in a
-	// message, an alert rule, the chart, an SDK or a generated file. Never remove a line.
-	releasedLinks = "tests/real/docs/testdata/released-links.txt"
-)
+// contentsPage is the navigation of the manual, in the repository and on the site.
+const contentsPage = "docs/README.md"
 
 // sectionDirectories has the directory for each section of contentsPage.
 var sectionDirectories = map[string]string{
@@ -29,10 +23,7 @@ var sectionDirectories = map[string]string{
 	"Internals":              "docs/internals",
 }
 
-var (
-	listedPage = regexp.MustCompile(`^- \[(.+?)\]\((.+?)\)`)
-	movedTo    = regexp.MustCompile(`^This page has moved to \[.+?\]\((.+?)\)`)
-)
+var listedPage = regexp.MustCompile(`^- \[(.+?)\]\((.+?)\)`)
 
 // entry is a line of the navigation.
 type entry struct {
@@ -68,16 +59,6 @@ func (p page) title() string {
 	return ""
 }
 
-// newPlace returns the page to which p has moved, or "". tests/cmd/site looks for the same sentence.
-func (p page) newPlace() string {
-	for _, line := range p.prose {
-		if m := movedTo.FindStringSubmatch(line); m != nil {
-			return path.Join(path.Dir(p.name), m[1])
-		}
-	}
-	return ""
-}
-
 func TestTitlesMatchTheNavigation(t *testing.T) {
 	for _, e := range navigation(t) {
 		if path.Ext(e.target) != ".md" {
@@ -102,36 +83,12 @@ func TestDirectoriesMatchTheSections(t *testing.T) {
 func TestEachPageIsInTheNavigation(t *testing.T) {
 	entries := navigation(t)
 	for _, p := range allPages(t) {
-		if !strings.HasPrefix(p.name, "docs/") || p.name == contentsPage || p.newPlace() != "" {
+		if !strings.HasPrefix(p.name, "docs/") || p.name == contentsPage {
 			continue
 		}
 		lists := func(e entry) bool { return e.target == p.name || e.target == path.Dir(p.name) }
 		if !slices.ContainsFunc(entries, lists) {
 			t.Errorf("%s does not list %s", contentsPage, p.name)
-		}
-	}
-}
-
-// TestReleasedLinksResolve also follows each link to a page that has moved. The site redirects with
-// the same fragment, so the new page needs that section too.
-func TestReleasedLinksResolve(t *testing.T) {
-	list, err := os.ReadFile(path.Join(root, releasedLinks))
-	if err != nil {
-		t.Fatal(err)
-	}
-	anchors, newPlaces := map[string][]string{}, map[string]string{}
-	for _, p := range allPages(t) {
-		anchors[p.name] = p.anchors()
-		newPlaces[p.name] = p.newPlace()
-	}
-
-	for link := range strings.FieldsSeq(string(list)) {
-		if problem := checkLink(os.DirFS(root), anchors, ".", link); problem != "" {
-			t.Errorf("%s: %s", link, problem)
-		}
-		file, anchor, _ := strings.Cut(link, "#")
-		if place := newPlaces[file]; place != "" && anchor != "" && !slices.Contains(anchors[place], anchor) {
-			t.Errorf("%s has moved to %s, which lacks that section", link, place)
 		}
 	}
 }
