@@ -8,6 +8,8 @@
 // A topic that feeds a database must show a deletion at once, because the database may depend on
 // the order between different keys. Such a topic gets a provisional tombstone first, and a second
 // one if the row has not returned. Headers tell these apart from ordinary tombstones.
+//
+// A further header marks the tombstones of a rebuild or a rollback, which must not cascade.
 package deletion
 
 import (
@@ -36,7 +38,7 @@ func IsFailed(r *record.Record) bool {
 
 // The value of these headers is the name of the topic that the tombstone was written to. Another job
 // may copy the header to a tombstone in its own topic. The name then differs, so the copy is ignored.
-const provisionalHeader, repeatedHeader = "weir.provisional", "weir.repeated"
+const provisionalHeader, repeatedHeader, repairHeader = "weir.provisional", "weir.repeated", "weir.repair"
 
 // Provisional returns a tombstone for a topic that will get another record of the same key: the
 // row, or a result of Repeated. A reader may therefore skip it.
@@ -47,6 +49,12 @@ func Provisional(tombstone record.Record, topic string) record.Record {
 // Repeated returns the tombstone that confirms a provisional one.
 func Repeated(tombstone record.Record, topic string) record.Record {
 	return withHeader(tombstone, repeatedHeader, topic)
+}
+
+// OfRepair returns a tombstone that a repair has caused. A database must not let its delete change
+// any other row.
+func OfRepair(tombstone record.Record, topic string) record.Record {
+	return withHeader(tombstone, repairHeader, topic)
 }
 
 func withHeader(tombstone record.Record, name, topic string) record.Record {
@@ -65,13 +73,17 @@ func IsRepeated(r *record.Record, topic string) bool {
 	return r.Value == nil && slices.ContainsFunc(r.Headers, marks(repeatedHeader, topic))
 }
 
-// Plain reverses Provisional and Repeated. It returns any other record unchanged.
+// IsOfRepair reports whether a record of a topic is a tombstone that a repair has caused.
+func IsOfRepair(r *record.Record, topic string) bool {
+	return r.Value == nil && slices.ContainsFunc(r.Headers, marks(repairHeader, topic))
+}
+
+// Plain reverses Provisional, Repeated and OfRepair. It returns any other record unchanged.
 func Plain(r record.Record, topic string) record.Record {
-	if IsProvisional(&r, topic) {
-		r.Headers = slices.DeleteFunc(slices.Clone(r.Headers), marks(provisionalHeader, topic))
-	}
-	if IsRepeated(&r, topic) {
-		r.Headers = slices.DeleteFunc(slices.Clone(r.Headers), marks(repeatedHeader, topic))
+	for _, name := range [...]string{provisionalHeader, repeatedHeader, repairHeader} {
+		if isMark := marks(name, topic); r.Value == nil && slices.ContainsFunc(r.Headers, isMark) {
+			r.Headers = slices.DeleteFunc(slices.Clone(r.Headers), isMark)
+		}
 	}
 	return r
 }

@@ -25,3 +25,13 @@ func TestARepeatedTombstoneKeepsItsForm(t *testing.T) {
 		t.Errorf("got %s, or Plain keeps the header", got)
 	}
 }
+
+func TestTheTombstoneOfARepairKeepsItsForm(t *testing.T) {
+	r := OfRepair(record.Record{}, "out")
+	if got := fmt.Sprintf("%q", r.Headers); got != `[{"weir.repair" "out"}]` || len(Plain(r, "out").Headers) > 0 {
+		t.Errorf("got %s, or Plain keeps the header", got)
+	}
+	if !IsOfRepair(&r, "out") || IsOfRepair(&r, "copy") {
+		t.Error("the header must count only in its own topic")
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/weirstream/weir/internal/contracts/deletion"
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 	"github.com/weirstream/weir/internal/report/redact"
@@ -101,6 +102,9 @@ type run struct {
 	// columns is nil while the run has only tombstones.
 	columns []int
 	changes []change
+	// guarded is true for a run that has only the tombstones of a repair. No other run has any; see
+	// cascade.go.
+	guarded bool
 }
 
 // change is one record in a batch.
@@ -197,7 +201,7 @@ func (b *batch) add(t *table, r *record.Record) error {
 	if t.mergesKeys && !t.target.KeepsRows && !b.admit(t, b.cells[c.row:], r) {
 		return nil
 	}
-	return b.addToRun(t, c)
+	return b.addToRun(t, c, deletion.IsOfRepair(r, t.topic))
 }
 
 // addCells converts a record to a row that is in no run yet.
@@ -310,8 +314,9 @@ func (b *batch) writes(t *table, c change, column int) bool {
 }
 
 // addToRun appends a change to the last run of the batch. The rows of a run all write the same
-// columns, so a row with other columns starts a new run. A tombstone fits into any run.
-func (b *batch) addToRun(t *table, c change) error {
+// columns, so a row with other columns starts a new run. A tombstone fits into any run, unless
+// only one of the two is guarded.
+func (b *batch) addToRun(t *table, c change, guarded bool) error {
 	b.written = b.written[:0]
 	for i := range t.columns {
 		if b.writes(t, c, i) {
@@ -321,9 +326,9 @@ func (b *batch) addToRun(t *table, c change) error {
 	if len(b.written) == 0 {
 		return errNoFields
 	}
-	if n := len(b.runs); n == 0 ||
+	if n := len(b.runs); n == 0 || b.runs[n-1].guarded != guarded ||
 		!c.tombstone && b.runs[n-1].columns != nil && !slices.Equal(b.runs[n-1].columns, b.written) {
-		b.runs = append(b.runs, run{})
+		b.runs = append(b.runs, run{guarded: guarded})
 	}
 	last := &b.runs[len(b.runs)-1]
 	if last.columns == nil && !c.tombstone {

@@ -30,6 +30,8 @@ func (w *writer) conflict(stored offsets) *destination.Conflict {
 	advice := "to end the conflict, correct the rows in the job's input"
 	if topic := p.expiry.awaited[k.row]; topic != "" {
 		advice = notRejectedFor(topic)
+	} else if errors.Is(k.cause, errCascade) { // the cause has the remedy
+		advice = "the delete is tried again until it succeeds"
 	} else if p.cycles.guess != "" {
 		advice += "; " + p.cycles.guess
 	}

@@ -29,8 +29,7 @@ func testRepairDoesNotCascade(t *testing.T, db anyDatabase) {
 	if !strings.Contains(got.FirstRefusal, "delete the row yourself") {
 		t.Errorf("got %+v", got)
 	}
-	// Only PostgreSQL tells that no row refers to key 3.
-	l.wantCounts(db.either("equal=1 extra=2", "equal=1 extra=3"))
+	l.wantCounts("equal=1 extra=2")
 }
 
 // The pipeline has lost the field former and gained the field added since it wrote the records.

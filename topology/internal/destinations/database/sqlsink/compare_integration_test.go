@@ -45,6 +45,10 @@ func runComparisons(t *testing.T, create func(*testing.T) anyDatabase) {
 		"refused":      testRepairOfRefusedRows,
 		"limits":       testLimitsOfAComparison,
 		"cascade":      testRepairDoesNotCascade,
+		"guard":        testGuardedDeletesWait,
+		"guard_tree":   testGuardedDeletesOfATree,
+		"guard_reject": testRedriveKeepsTheGuard,
+		"guard_user":   testGuardOfALimitedUser,
 		"columns":      testRepairSparesColumnsOfOtherPipelines,
 		"moved_keys":   testRepairAfterKeysHaveMoved,
 	} {

@@ -76,8 +76,11 @@ func (c *tableComparison) sortable(partition int32, r *record.Record) spill.Item
 	key = binary.BigEndian.AppendUint32(key, uint32(partition)) //nolint:gosec // not negative
 	key = binary.BigEndian.AppendUint64(key, uint64(r.Offset))  //nolint:gosec // not negative
 
-	switch {
-	case !c.snapshot.has(place{partition, r.Offset}):
+	switch at := (place{partition, r.Offset}); {
+	// The guard may hold such a delete back for ever, so its row is a difference.
+	case c.snapshot.parked[at] && deletion.IsOfRepair(r, c.options.Topic.Topic):
+		return spill.Item{Key: key, Value: []byte{tombstoneRecord}}
+	case !c.snapshot.has(at):
 		return spill.Item{Key: key, Value: []byte{laterRecord}}
 	case deletion.IsProvisional(r, c.options.Topic.Topic):
 		return spill.Item{Key: key, Value: []byte{provisionalRecord}}

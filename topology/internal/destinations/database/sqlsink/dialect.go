@@ -49,8 +49,6 @@ type dialect struct {
 	// each. A row begins with: 0 the kind, which is unique, inexact, parent or child (see constraints), 1
 	// an ID, 2 the column. For a foreign key, 3 to 5 are the schema, table and column at its other end.
 	constraintQueries []string
-	// countsCascades is true if session.countWrites includes the rows that a foreign key changes.
-	countsCascades bool
 	// cachesPrivileges is true if a session keeps some privileges as they were when it began.
 	cachesPrivileges bool
 

@@ -91,7 +91,8 @@
 // # Comparisons
 //
 // Sink.Compare compares the table with its topic for weir verify (compare.go), and repairs it for
-// weir rebuild (table_repair.go).
+// weir rebuild (table_repair.go). No delete of a repair cascades, whether it comes from there or
+// through the topic (cascade.go).
 //
 // # Goroutines
 //

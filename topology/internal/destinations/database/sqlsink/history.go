@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 
+	"github.com/weirstream/weir/internal/contracts/deletion"
 	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 	"github.com/weirstream/weir/record"
 )
@@ -25,7 +26,10 @@ type history struct {
 	read  map[int32]int64
 	// last has an entry for the row of each rejected record. The entry is nil until a record of
 	// that row is found.
-	last    map[string]*version
+	last map[string]*version
+	// guarded has the places of those records in last that are the tombstones of a repair. The table
+	// of rejects does not store their header.
+	guarded map[place]bool
 	scratch batch
 }
 
@@ -52,7 +56,7 @@ type version struct {
 // newHistory returns a history of the keys of rejects, which are sorted by place.
 func newHistory(log sqltable.Log, t *table, rejects []reject) *history {
 	h := &history{log: log, table: t, start: rejects[0].place, last: map[string]*version{}}
-	h.read = map[int32]int64{h.start.partition: h.start.offset}
+	h.read, h.guarded = map[int32]int64{h.start.partition: h.start.offset}, map[place]bool{}
 	for _, r := range rejects {
 		if row, ok := h.rowOf(r.key); ok {
 			h.last[row] = nil
@@ -95,6 +99,13 @@ func (h *history) note(partition int32, r *record.Record) {
 	last, wanted := h.last[row]
 	if !wanted || last != nil && last.follows(at) {
 		return
+	}
+
+	if last != nil {
+		delete(h.guarded, last.place)
+	}
+	if deletion.IsOfRepair(r, h.table.topic) {
+		h.guarded[at] = true
 	}
 
 	found := &version{place: at}

@@ -8,10 +8,12 @@ import (
 	"fmt"
 	"math"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 	"github.com/weirstream/weir/internal/remote/mysql"
 	"github.com/weirstream/weir/internal/remote/mysql/mydial"
 )
@@ -43,7 +45,21 @@ type mySession struct {
 	// all foreign keys to that table refer only to columns of its key.
 	inspected *table
 	onlyByKey bool
+	// privileges are those with which the session began.
+	privileges myPrivileges
 }
+
+// myPrivileges has what a guarded delete must know of a session. A session keeps its global privileges,
+// although SHOW GRANTS lists later ones too, so they are read at its start.
+type myPrivileges struct {
+	read time.Time
+	// seesChildren is true if the catalog shows all foreign keys. wereLacking is true once a guarded
+	// delete was refused for want of a privilege.
+	seesChildren, wereLacking bool
+}
+
+// myPrivilegeAge is how long a session is used although it lacks a privilege that a new one may have.
+const myPrivilegeAge = time.Second
 
 // connectMySQL opens a session. rows is the batch from which it takes the rows to write. The server
 // ends the session after a silence of timeout, and waits a sixth of that for a lock. A read-only
@@ -61,11 +77,30 @@ func connectMySQL(ctx context.Context, url mysql.URL, timeout time.Duration, row
 	if err == nil && readOnly[0][0] != "0" && readOnly[0][0] != "OFF" {
 		err = errors.New("the server has read_only set; put the address of the primary into the URL")
 	}
+	if err == nil {
+		err = c.readPrivileges(ctx)
+	}
 	if err != nil {
 		c.close()
 		return nil, err
 	}
 	return c, nil
+}
+
+// readPrivileges sets c.privileges. A server that refuses to show them counts as granting none.
+func (c *mySession) readPrivileges(ctx context.Context) error {
+	grants, err := c.query(ctx, "SHOW GRANTS")
+	if c.broken {
+		return err
+	}
+	_, seesChildren := readGrants(slices.Concat(grants...), sqltable.Name{})
+	c.privileges = myPrivileges{read: time.Now(), seesChildren: seesChildren}
+	return nil
+}
+
+// isOutdated implements session.
+func (c *mySession) isOutdated() bool {
+	return c.privileges.wereLacking && time.Since(c.privileges.read) > myPrivilegeAge
 }
 
 func wholeSeconds(d time.Duration) int { return int(math.Ceil(d.Seconds())) }

@@ -130,6 +130,8 @@ func classifyMySQL(err error) failure {
 	switch e, hadRows := errors.AsType[*myRowError](err); {
 	case errors.Is(err, errTooLarge), errors.Is(err, errReplacedNull):
 		return badRow
+	case errors.Is(err, errCascade):
+		return brokenReference
 	case number == myDeadlock:
 		return deadlocked
 	case number == mariaTimeout:

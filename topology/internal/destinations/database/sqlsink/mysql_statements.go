@@ -97,27 +97,37 @@ func (c *mySession) writeRows(ctx context.Context, t *table) error {
 
 	deleting := myDelete(t, c.batch.removal(t))
 	for _, r := range c.batch.runs {
-		if t.target.KeepsRows {
-			if err := c.writeNew(ctx, t, r); err != nil {
-				return ofMyRows(t, err)
-			}
-			continue
+		var err error
+		switch {
+		case t.target.KeepsRows:
+			err = c.writeNew(ctx, t, r)
+		case r.guarded:
+			err = c.deleteGuarded(ctx, t, r.changes)
+		default:
+			err = c.writeRun(ctx, t, r, deleting)
 		}
-
-		inserting := myInsert(t, r.columns)
-		groups := slices.Values([][]change{r.changes})
-		if len(t.key) > 0 {
-			groups = c.batch.groups(t, t.grouping, r.changes)
+		if err != nil {
+			return ofMyRows(t, err)
 		}
+	}
+	return nil
+}
 
-		for group := range groups {
-			s := inserting
-			if group[0].tombstone {
-				s = deleting
-			}
-			if err := c.apply(ctx, t, s, group); err != nil {
-				return ofMyRows(t, err)
-			}
+// writeRun applies the inserts or upserts of a run, and its tombstones with the statement deleting.
+func (c *mySession) writeRun(ctx context.Context, t *table, r run, deleting myStatement) error {
+	inserting := myInsert(t, r.columns)
+	groups := slices.Values([][]change{r.changes})
+	if len(t.key) > 0 {
+		groups = c.batch.groups(t, t.grouping, r.changes)
+	}
+
+	for group := range groups {
+		s := inserting
+		if group[0].tombstone {
+			s = deleting
+		}
+		if err := c.apply(ctx, t, s, group); err != nil {
+			return err
 		}
 	}
 	return nil

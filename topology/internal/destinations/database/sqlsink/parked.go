@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/weirstream/weir/internal/contracts/deletion"
 	"github.com/weirstream/weir/record"
 )
 
@@ -59,13 +60,17 @@ func (k parkedKey) size() (n int) {
 }
 
 // followedBy returns k with a copy of the later change r appended. It drops the oldest changes
-// beyond maxVersions. It also drops a parked tombstone, which r makes obsolete.
-func (k parkedKey) followedBy(r *record.Record) parkedKey {
+// beyond maxVersions. It also drops a parked tombstone, which r makes obsolete. Of the headers, the
+// copy keeps only the mark of a repair.
+func (k parkedKey) followedBy(t *table, r *record.Record) parkedKey {
 	kept := k.changes[max(0, len(k.changes)+1-maxVersions):]
 	if len(kept) > 0 && k.newest().Value == nil {
 		kept = kept[:len(kept)-1]
 	}
 	later := record.Record{Offset: r.Offset, Key: bytes.Clone(r.Key), Value: bytes.Clone(r.Value)}
+	if deletion.IsOfRepair(r, t.topic) {
+		later = deletion.OfRepair(later, t.topic)
+	}
 	k.changes = append(slices.Clip(kept), later)
 	return k
 }

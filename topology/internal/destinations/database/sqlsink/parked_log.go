@@ -117,6 +117,6 @@ func (p *parkedKeys) lookAhead(ctx context.Context, log sqltable.Log, t *table, 
 func (p *parkedKeys) restore(t *table, scratch *batch, offsets []int64, r *record.Record) {
 	if _, isParked := slices.BinarySearch(offsets, r.Offset); isParked {
 		row, _ := scratch.rowOf(t, r.Key)
-		p.put(p.of(row).followedBy(r))
+		p.put(p.of(row).followedBy(t, r))
 	}
 }

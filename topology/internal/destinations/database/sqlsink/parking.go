@@ -316,7 +316,7 @@ func (r *round) setAside(ctx context.Context, refused *record.Record, cause erro
 	}
 
 	row, _ := r.scratch.rowOf(r.table, refused.Key)
-	k := r.keys.of(row).followedBy(refused)
+	k := r.keys.of(row).followedBy(r.table, refused)
 	k.cause, k.tried = cause, time.Now()
 	if !r.keys.hasRoomFor(k) {
 		r.refuseConflict(ctx, refused, fmt.Errorf("%w; the partition has no room for another parked change, "+

@@ -68,7 +68,6 @@ var pgDialect = &dialect{
 	deferChecks:       "; SET CONSTRAINTS ALL DEFERRED",
 	orDeferrable:      ", or make the constraint DEFERRABLE",
 	constraintQueries: []string{pgConstraintsQuery},
-	countsCascades:    true,
 
 	quote: postgres.Quote, quoteUser: postgres.Quote, literal: pgLiteral, classify: classifyPG,
 	columnType: func(field *schema.Type, _ int) string { return pgType(field) },

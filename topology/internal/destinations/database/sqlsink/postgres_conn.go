@@ -88,3 +88,6 @@ func (c *pgSession) transactAfter(ctx context.Context, lock string, body func() 
 	}
 	return err
 }
+
+// isOutdated implements session. A GRANT applies to the open sessions too.
+func (*pgSession) isOutdated() bool { return false }

@@ -70,6 +70,8 @@ func (e *rowError) Unwrap() error { return e.cause }
 func classifyPG(err error) failure {
 	e, ofServer := errors.AsType[*pgconn.PgError](err)
 	switch code := sqlState(err); {
+	case errors.Is(err, errCascade):
+		return brokenReference
 	case code == queryCanceled:
 		return tooSlow
 	case code == deadlockDetected:

@@ -45,6 +45,10 @@ func (c *pgSession) writeRuns(ctx context.Context, t *table) error {
 		switch {
 		case t.target.KeepsRows:
 			err = c.writeNew(ctx, t, r)
+		case r.guarded:
+			if err = p.flush(ctx); err == nil {
+				err = c.deleteGuarded(ctx, t, r.changes)
+			}
 		case c.batch.replaces:
 			err = p.add(ctx, t.replaceStatement(r.columns), r.changes)
 		case len(t.key) > 0:

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/weirstream/weir/internal/contracts/deletion"
 	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 	"github.com/weirstream/weir/record"
 )
@@ -89,6 +90,7 @@ func (d *redrive) open(ctx context.Context, c *conn, topic record.Position) (err
 	if err := d.table.check(); err != nil {
 		return err
 	}
+	d.table.topic = topic.Topic
 
 	stored, err := offsets{conn: c, of: d.table.name}.knownTopic(ctx, topic)
 	if err == nil && stored == "" {
@@ -213,6 +215,9 @@ func (d *redrive) write(ctx context.Context, c *conn, r reject) error {
 	taken, err := d.store.take(ctx, c, r)
 	if err != nil {
 		return err
+	}
+	if d.history.guarded[r.place] {
+		*taken = deletion.OfRepair(*taken, d.table.topic)
 	}
 	if err := c.batch.add(d.table, taken); err != nil {
 		return fmt.Errorf("%w: %w", errRefused, err)

@@ -47,6 +47,8 @@ type session interface {
 
 	// isClosed reports whether the session must be replaced.
 	isClosed() bool
+	// isOutdated reports whether a new session may have a privilege that this one has lacked.
+	isOutdated() bool
 	close()
 }
 

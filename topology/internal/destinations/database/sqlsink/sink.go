@@ -109,7 +109,7 @@ func (s *Sink) use(ctx, requests context.Context, f func(context.Context, *conn)
 	defer func() { s.idle <- c }()
 	requests, cancel := context.WithTimeout(requests, s.target.Timeout)
 	defer cancel()
-	if c.session == nil || c.isClosed() {
+	if c.session == nil || c.isClosed() || c.isOutdated() {
 		c.disconnect()
 		if err := s.reconnect(requests, c); err != nil {
 			return err

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/contracts/deletion"
 	"github.com/weirstream/weir/internal/report/verification"
 	"github.com/weirstream/weir/record"
 )
@@ -15,7 +16,7 @@ import (
 // weir rebuild repairs the differences that a comparison finds, while the writers go on. It applies
 // the last record of each such key again, with a writer's statements. So it changes only columns
 // that the job writes, and deletes only rows for which the topic has a tombstone.
-// Somebody else has inserted such a row, so it is kept if its delete would cascade.
+// Those deletes are guarded like all deletes of a repair; see cascade.go.
 //
 // The repair must not overwrite a newer row. Like a redrive, each of its transactions therefore
 // locks the cursors, which stops the writers. It then reads the records that they have taken since
@@ -34,7 +35,6 @@ const (
 var (
 	errSetBack   = errors.New("the table's offsets were set back during the repair; run the command again")
 	errManyNewer = errors.New("too many rows have changed during the repair; run the command again for the rest")
-	errCascade   = errors.New("its delete could change other rows through a foreign key; delete the row yourself")
 )
 
 // tableRepair writes the rows that a comparison has found to differ.
@@ -79,12 +79,12 @@ func (r *tableRepair) flush(ctx context.Context) error {
 	return r.writePage(ctx, page)
 }
 
-// writePage applies the tombstones in transactions of their own, so that their effect can be counted.
+// writePage applies the tombstones together, so that their guard has to check only once.
 func (r *tableRepair) writePage(ctx context.Context, page []record.Record) error {
 	var tombstones, rows []record.Record
 	for _, next := range page {
 		if next.Value == nil {
-			tombstones = append(tombstones, next)
+			tombstones = append(tombstones, deletion.OfRepair(record.Record{Key: next.Key}, r.table.topic))
 		} else {
 			rows = append(rows, next)
 		}
@@ -135,8 +135,7 @@ func (r *tableRepair) write(ctx context.Context, records []record.Record) error 
 	var refusal error
 	err := r.sink.use(ctx, ctx, func(ctx context.Context, c *conn) error {
 		err := r.commit(ctx, c, records)
-		if errors.As(err, new(misfitError)) || r.sink.dialect.isRefusal(err) || errors.Is(err, errNoPartition) ||
-			errors.Is(err, errCascade) {
+		if errors.As(err, new(misfitError)) || r.sink.dialect.isRefusal(err) || errors.Is(err, errNoPartition) {
 			refusal, err = err, nil
 		}
 		return err
@@ -185,9 +184,6 @@ func (r *tableRepair) commit(ctx context.Context, c *conn, records []record.Reco
 				written++
 			}
 		}
-		if deleted > 0 {
-			return r.deleteWithoutCascade(ctx, c, deleted)
-		}
 		return c.writeRows(ctx, r.table)
 	})
 	if err != nil {
@@ -197,36 +193,6 @@ func (r *tableRepair) commit(ctx context.Context, c *conn, records []record.Reco
 	r.counts.Written += written
 	r.counts.Deleted += deleted
 	return nil
-}
-
-// deleteWithoutCascade applies the batch, which has count tombstones and nothing else. It returns
-// errCascade unless it is certain that no foreign key has changed a further row.
-func (r *tableRepair) deleteWithoutCascade(ctx context.Context, c *conn, count int64) error {
-	if err := c.lockDefinition(ctx, r.table); err != nil {
-		return err
-	}
-	rules, err := readCycleRules(ctx, c, r.table)
-	switch {
-	case err != nil:
-		return err
-	case len(rules.children) == 0 && !rules.hidesChildren:
-		return c.writeRows(ctx, r.table)
-	case !r.table.dialect.countsCascades:
-		return errCascade
-	}
-
-	before, err := c.countWrites(ctx)
-	if err != nil {
-		return err
-	}
-	if err := c.writeRows(ctx, r.table); err != nil {
-		return err
-	}
-	after, err := c.countWrites(ctx)
-	if err == nil && (!after.isKnown || after.updated > before.updated || after.deleted-before.deleted > count) {
-		return errCascade
-	}
-	return err
 }
 
 // catchUp notes the keys up to the writers' present cursors. It holds no lock while it reads.
