@@ -29,6 +29,18 @@ const (
 	Correcting Phase = "correcting"
 )
 
+// CatchUp is the first step of the phase Correcting, if compaction may have hidden rows of a table
+// from the replay. The job reads on to the records that have replaced them, and still writes nothing
+// to the corrected topics. It is part of plan version 6.
+type CatchUp string
+
+// The values of CatchUp, in their order.
+const (
+	CatchingUp CatchUp = "reading"
+	// CaughtUp means that the next attempt writes the corrections.
+	CaughtUp CatchUp = "done"
+)
+
 // Repair is a rollback or a rebuild whose outputs are not yet correct.
 type Repair struct {
 	// ID identifies the rebuild or the rollback. The ID of a rollback, such as rollback-0000000042,
@@ -37,6 +49,8 @@ type Repair struct {
 	Phase Phase  `json:"phase"`
 	// Done is true if the phase has no work left.
 	Done bool `json:"done,omitempty"`
+	// CatchUp is empty unless the corrections wait for the rest of the input.
+	CatchUp CatchUp `json:"catch_up,omitempty"`
 	// Rebuilding is nil in a rollback and while the job pauses.
 	Rebuilding *Rebuilding `json:"rebuilding,omitempty"`
 	// Kept are the output topics that the repair leaves alone. Their queries continue from the
@@ -174,6 +188,9 @@ func RollbackID(left record.CheckpointID) string { return fmt.Sprintf("rollback-
 // In reports whether the repair is in one of the phases. r may be nil.
 func (r *Repair) In(phases ...Phase) bool { return r != nil && slices.Contains(phases, r.Phase) }
 
+// CatchesUp reports whether the corrections wait for the rest of the input. r may be nil.
+func (r *Repair) CatchesUp() bool { return r != nil && r.CatchUp != "" }
+
 // Former returns the manifest to which the job can still return, or the zero value. r may be nil.
 func (r *Repair) Former() record.Blob {
 	if !r.In(Replaying) || r.Rebuilding == nil {
@@ -211,6 +228,7 @@ func (r *Repair) check(f *faults) {
 
 	f.add(!contract.ValidElement(r.ID), "repair %q: bad ID", r.ID)
 	f.add(!r.In(Pausing, Replaying, Correcting), "repair %s: unknown phase %q", r.ID, r.Phase)
+	f.add(r.CatchesUp() && r.CatchUp != CatchingUp && r.CatchUp != CaughtUp, "repair %s: unknown step %q", r.ID, r.CatchUp)
 	checkPositions(f, r.Cut)
 	for _, c := range r.Corrected() {
 		f.add(len(c.To) == 0 || len(c.From) != len(c.To), "repair of topic %q: offsets are missing", c.Topic)

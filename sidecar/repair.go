@@ -30,6 +30,8 @@ func (a *attempt) watchRepair(ctx context.Context) error {
 	defer a.rollback.SetRepair("")
 	a.noteCompactionLags(ctx)
 
+	backlog := a.tracker.WatchBacklog(
+		&repair.Job{Settings: a.settings, Kafka: a.kafka, Sources: a.Plan.Sources}, a.StartPositions())
 	pause := backoff.Delay{Min: minRepairPoll, Max: maxRequestPoll}
 	if a.Repair != nil {
 		pause.Max = maxRepairPoll
@@ -58,7 +60,7 @@ func (a *attempt) watchRepair(ctx context.Context) error {
 		if r != nil {
 			a.rollback.SetRepair(orders.Describe(r))
 		}
-		if a.repairNeedsCheckpoint(ctx, r) {
+		if a.repairNeedsCheckpoint(ctx, r, backlog) {
 			if err := a.coordinator.Report(ctx, worker.CheckpointRequest(a.Number)); err != nil {
 				return err
 			}
@@ -92,8 +94,11 @@ func (a *attempt) owesRollback(ctx context.Context) bool {
 // repairNeedsCheckpoint reports whether the repair r has read its input or written its corrections,
 // and needs a further checkpoint to finish the phase. There may be no new record to cause that
 // checkpoint, so the coordinator must request it. While the repair corrects, the answer also
-// depends on the databases that the output topics feed; see repair.Databases.
-func (a *attempt) repairNeedsCheckpoint(ctx context.Context, r *checkpoint.Repair) bool {
+// depends on the backlog, and on the databases that the output topics feed; see repair.Databases.
+func (a *attempt) repairNeedsCheckpoint(ctx context.Context, r *checkpoint.Repair, backlog *repair.Backlog) bool {
+	if r.CatchesUp() {
+		return backlog.Check(ctx)
+	}
 	if r.In(checkpoint.Correcting) {
 		ctx, cancel := context.WithTimeout(ctx, maxRequestPoll) // a rollback must not wait for the database
 		defer cancel()

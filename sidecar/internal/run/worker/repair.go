@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/internal/broker/scan"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/state/correct"
+	"github.com/weirstream/weir/sidecar/internal/state/repair"
 	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/topology"
 )
@@ -40,12 +41,16 @@ func (dep *Deployment) addCorrector(ctx context.Context, subtask int) (_ task.Co
 	o := correct.Options{
 		Replays: r.In(checkpoint.Replaying), Producers: dep.deploy.Producers, Wake: dep.wakers[subtask].Wake,
 		Logger: dep.env.Settings.Logger, Horizons: map[int]checkpoint.Horizon{},
+		CatchesUp: r.CatchesUp(), Databases: map[int]string{},
 	}
 	corrected := r.Corrected()
 	for index, planned := range dep.plan.Outputs {
 		o.Horizons[index] = r.Horizons[planned.Topic]
 		if slices.Contains(r.Silent, planned.Topic) {
 			o.Silent = append(o.Silent, index)
+		}
+		if repair.DeletesInDatabase(dep.env.Settings.Graph, planned.Topic) {
+			o.Databases[index] = planned.Topic
 		}
 
 		i := slices.IndexFunc(corrected, func(c checkpoint.Correction) bool { return c.Topic == planned.Topic })
@@ -92,9 +97,9 @@ func (dep *Deployment) correctedOutput(
 }
 
 // readOutputs reads the output topics back for the correctors. It returns at once unless a repair
-// is correcting.
+// is correcting, and has caught up with its input.
 func (dep *Deployment) readOutputs(ctx context.Context) error {
-	if !dep.deploy.Repair.In(checkpoint.Correcting) {
+	if r := dep.deploy.Repair; !r.In(checkpoint.Correcting) || r.CatchesUp() {
 		return nil
 	}
 

@@ -23,6 +23,11 @@ func StateName(topic string) string { return "sink." + digest.Of([]byte(topic))[
 type Options struct {
 	// Replays is true during the replay.
 	Replays bool
+	// CatchesUp is true while the job reads on after the replay, and the corrections wait.
+	CatchesUp bool
+	// Databases has, by the index of an output, the name of each topic whose tombstones delete rows
+	// in a database. Those of a repair are guarded; see guard.go.
+	Databases map[int]string
 	// Silent has the indexes of the outputs to which the replay writes nothing, such as a topic that
 	// already has the job's results for the replayed input.
 	Silent  []int
@@ -81,6 +86,8 @@ type topic struct {
 	Output
 	horizon        horizon
 	entries, lists topology.Table
+	// catchesUp is Options.CatchesUp. feedsDatabase is true for a topic in Options.Databases.
+	catchesUp, feedsDatabase bool
 	// partitions has nil for the partitions of other subtasks.
 	partitions []*partition
 	// recoder converts values that were written with another schema to the bytes that the sink would
@@ -108,6 +115,7 @@ func New(o Options) (*Corrector, error) {
 // partition, and notes the offsets that Read has yet to fetch.
 func (c *Corrector) open(o Output) (err error) {
 	t := &topic{Output: o, horizon: horizon(c.opts.Horizons[o.Index]), partitions: make([]*partition, len(o.To))}
+	t.catchesUp, t.feedsDatabase = c.opts.CatchesUp, c.opts.Databases[o.Index] != ""
 	c.topics[o.Index] = t
 	if t.recoder, err = o.Use.Values.NewRecoder(); err != nil {
 		return err
@@ -160,15 +168,16 @@ func (c *Corrector) States() map[string]task.State {
 // During the replay, the rows for a topic under correction are stored instead of written. A record
 // without a key cannot be corrected later, so such a topic gets it at once. Any other output gets
 // only the results from its time in Options.Horizons on. An output in Options.Silent gets nothing.
-// After the replay all results are written, and their keys need no correction any more.
+// While the job catches up, only the rows for a topic under correction are still stored. After that
+// all results are written, and their keys need no correction any more.
 func (c *Corrector) Admit(output int, records []record.Record) (appended []record.Record, err error) {
 	t := c.topics[output]
 	switch {
 	case t == nil && c.opts.Replays:
-		appended = horizon(c.opts.Horizons[output]).later(records)
+		appended = withGuards(horizon(c.opts.Horizons[output]).later(records), c.opts.Databases[output])
 	case t == nil:
 		appended = records
-	case c.opts.Replays:
+	case c.opts.Replays || c.opts.CatchesUp:
 		appended, err = withoutKeys(records), inTopic(t.Topic, t.each(records, (*partition).hold))
 	default:
 		return records, inTopic(t.Topic, t.each(records, (*partition).settle))
@@ -192,7 +201,7 @@ func withoutKeys(records []record.Record) (keyless []record.Record) {
 // Step implements task.Corrector. It writes some corrections of a partition that is fully read, or
 // else compares one chunk of the records that Read has fetched. It reports whether it found work.
 func (c *Corrector) Step(write func(int, []record.Record) error) (bool, error) {
-	if c.opts.Replays {
+	if c.opts.Replays || c.opts.CatchesUp {
 		return false, nil
 	}
 
@@ -201,6 +210,9 @@ func (c *Corrector) Step(write func(int, []record.Record) error) (bool, error) {
 			c.out.Reset()
 			if err := p.sweep(&c.out); err != nil {
 				return false, inTopic(p.topic.Topic, err)
+			}
+			if p.topic.feedsDatabase {
+				tombstonesFirst(c.out.Records)
 			}
 			return true, write(p.topic.Index, c.out.Records)
 		}

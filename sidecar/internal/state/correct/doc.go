@@ -17,7 +17,8 @@
 //  4. Each key whose wanted row differs from its last record is written.
 //  5. If a tombstone may have deleted another key's row in a database, all rows are written again.
 //
-// The job writes live results during steps 2 to 5. A live result settles its key.
+// The job writes live results during steps 2 to 5. A live result settles its key. If the job must
+// catch up with its input after the replay (checkpoint.CatchUp), step 1 goes on until it has.
 //
 // "Step N" in this package refers to that list. Step 5 is also called the second pass (rewrite.go).
 // A key or a record is foreign if it may belong to another producer. A provisional tombstone

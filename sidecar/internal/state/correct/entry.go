@@ -35,7 +35,14 @@ const (
 	// early means that the last record has a timestamp before the horizon, the time from which a
 	// rebuild may change rows; see checkpoint.Horizon. That can protect the row; see partition.protects.
 	early
+	// recent means that the result comes from input after the replay's end, which the job has read to
+	// catch up. The job would have written it without a repair too, so no rule of a repair limits it.
+	recent
 )
+
+// wasStored means that the replay's first result for the key is a tombstone, so that the savepoint
+// had a row for it. It shares its bit with confirmed, which no key with a result has.
+const wasStored = confirmed
 
 // fingerprint identifies the content of a row. It is zero for a tombstone.
 type fingerprint [16]byte

@@ -137,7 +137,7 @@ func (p *partition) put(key []byte, e *entry) error {
 	return t.entries.Put(p.group, key, t.encoded)
 }
 
-// hold stores a result of the replay as the row that its key should have.
+// hold stores a result as the row that its key should have.
 func (p *partition) hold(r *record.Record) error {
 	if p.topic.Use.DecodesKeys && r.Value != nil {
 		p.Notations.Add(r.Key)
@@ -150,7 +150,19 @@ func (p *partition) hold(r *record.Record) error {
 	if err != nil {
 		return err
 	}
-	return p.put(r.Key, &entry{flags: replayed, want: p.topic.rowOf(r)})
+
+	t := p.topic
+	if t.catchesUp {
+		// A provisional tombstone keeps its header, because the job goes on to write what must follow it.
+		t.row = appendRow(t.row[:0], r)
+		return p.put(r.Key, &entry{flags: replayed | recent, want: t.row})
+	}
+
+	e := entry{flags: replayed | was.flags&wasStored, want: t.rowOf(r)}
+	if was.flags == 0 && r.Value == nil {
+		e.flags |= wasStored
+	}
+	return p.put(r.Key, &e)
 }
 
 // settle notes that the job has written a new result for a key after the replay. That row is right,

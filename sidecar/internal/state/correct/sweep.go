@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/base/sized"
+	"github.com/weirstream/weir/internal/contracts/deletion"
 	"github.com/weirstream/weir/record"
 )
 
@@ -58,8 +59,11 @@ func (p *partition) correct(key []byte, now int64, out *record.Batch) error {
 		return err
 	}
 	// A rebuild must not change a row from before the topic's horizon, for which it lacks input.
-	if p.protects(key, &e, &r) || !p.decide(key, &e, p.topic.fingerprintOf(&r)) {
+	if !e.is(recent) && p.protects(key, &e, &r) || !p.decide(key, &e, p.topic.fingerprintOf(&r)) {
 		return nil
+	}
+	if r.Value == nil && p.topic.feedsDatabase && !e.is(recent) {
+		r = deletion.OfRepair(r, p.topic.Topic)
 	}
 
 	switch {
@@ -84,6 +88,7 @@ func (p *partition) correct(key []byte, now int64, out *record.Batch) error {
 // decide reports whether the wanted row of a key is written. want is the fingerprint of that row.
 //
 // A result of the replay is written if the topic has another row, or if its row could not be read.
+// A tombstone for a database must also pass mayDelete.
 // A key without such a result is written only if its right row is known and differs, and the key
 // belongs to this job. If such a key is not written although its row may be wrong, it is counted in
 // p.Foreign or p.Unknown.
@@ -93,11 +98,7 @@ func (p *partition) decide(key []byte, e *entry, want fingerprint) bool {
 		return !p.Denied && want != fingerprint{}
 	}
 	if e.is(replayed) {
-		// If the topic cannot be read, or retention may have deleted the key's record, e.have
-		// proves nothing: a reader, such as a database, may still have a row for the key. The
-		// result is then written in any case.
-		unseen := p.Denied || p.Trimmed && !e.is(writtenSince|writtenBefore)
-		return unseen || want != e.have
+		return p.decideResult(e, want)
 	}
 
 	known := p.knowsRow(e)
@@ -113,6 +114,23 @@ func (p *partition) decide(key []byte, e *entry, want fingerprint) bool {
 		return true
 	}
 	return false
+}
+
+// decideResult is decide for a key that has a result.
+func (p *partition) decideResult(e *entry, want fingerprint) bool {
+	switch deletes := want == (fingerprint{}); {
+	case deletes && e.is(recent):
+		return true
+	case deletes && p.topic.feedsDatabase:
+		return p.mayDelete(e)
+	}
+	return p.isUnseen(e) || want != e.have
+}
+
+// isUnseen reports whether e.have proves nothing, because the topic cannot be read, or retention may
+// have deleted the key's record. A reader of the topic may then have any row for the key.
+func (p *partition) isUnseen(e *entry) bool {
+	return p.Denied || p.Trimmed && !e.is(writtenSince|writtenBefore)
 }
 
 // knowsRow reports whether e.want is right for a key that the replay has not touched. That is never

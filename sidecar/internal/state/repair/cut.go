@@ -39,8 +39,15 @@ func (j *Job) eventTimes() map[string]checkpoint.EventTime {
 //     some that the job has never written.
 //   - The replay's tables will be compared with the job's (r.JobRows), which requires the same
 //     input.
+//
+// In two further cases it does so in each partition in which the job can continue at that offset,
+// unless the job may have been rewound:
+//   - A database gets the corrections. The deletes of new input are then no deletes of the repair, and
+//     so are free of its guards.
+//   - The last checkpoint is lost. The job then notices a new snapshot of a table as it always does.
 func (j *Job) cut(ctx context.Context, r *checkpoint.Repair) (cut []record.Position, err error) {
 	known, keepsOffsets := r.Cut, true
+	prefersOffsets := (ReachesDatabase(j.Settings.Graph, r) || j.Last.Lost != nil) && !j.mayBeRewound()
 	if known == nil {
 		known, keepsOffsets = j.Last.Positions, r.Exact || discards(r) || len(r.JobRows) > 0
 	}
@@ -53,6 +60,12 @@ func (j *Job) cut(ctx context.Context, r *checkpoint.Repair) (cut []record.Posit
 		}
 
 		name, earlier := subscription.SourceOf(s.Name), positionsOf(&s, known)
+		var resumable map[int32]bool
+		if prefersOffsets && !keepsOffsets {
+			if resumable, err = j.resumablePartitions(ctx, ends, earlier); err != nil {
+				return nil, fmt.Errorf("source %s: find where the replay ends: %w", s.Name, err)
+			}
+		}
 		for _, p := range ends {
 			was := earlier[p.Partition]
 			if p.TopicID.Replaces(was.TopicID) {
@@ -68,13 +81,41 @@ func (j *Job) cut(ctx context.Context, r *checkpoint.Repair) (cut []record.Posit
 			if clock := j.clockAfter(was, times[name]); clock.Timed || hasRead && was.Offset < p.Offset {
 				p.Clock = clock
 			}
-			if keepsOffsets && hasRead {
+			if (keepsOffsets || resumable[p.Partition]) && hasRead {
 				p.Offset = was.Offset // 0 in a partition that the job has not read yet
 			}
 			cut = append(cut, p)
 		}
 	}
 	return cut, nil
+}
+
+// mayBeRewound reports whether the outputs may have results of input beyond the last checkpoint. A
+// replay that ended there would take those results back.
+func (j *Job) mayBeRewound() bool {
+	seeks, _ := checkpoint.SeeksIn([]byte(j.Last.Plan)) // the restore reports the error
+	movesBack := func(s checkpoint.Seek) bool { return s.Repeated > 0 }
+	return j.Last.Repair.In(checkpoint.Replaying) || j.Last.Written.HasInherited() ||
+		slices.ContainsFunc(seeks, movesBack)
+}
+
+// resumablePartitions returns the partitions of one topic that still have the job's next offset. ends
+// has their ends, and earlier the job's positions.
+func (j *Job) resumablePartitions(
+	ctx context.Context, ends []record.Position, earlier map[int32]record.Position,
+) (map[int32]bool, error) {
+	resumable := map[int32]bool{}
+	if len(ends) == 0 {
+		return resumable, nil
+	}
+	partitions := partitionsOf(ends[0].Topic, len(ends))
+	logs, err := j.Kafka.Extents(ctx, partitions)
+	for i, p := range partitions {
+		was := earlier[p.Partition]
+		isInLog := logs[p].First <= was.Offset && was.Offset <= ends[i].Offset
+		resumable[p.Partition] = isInLog && !ends[i].TopicID.Replaces(was.TopicID)
+	}
+	return resumable, err
 }
 
 // discards reports whether the replay has a silent topic that is not corrected afterwards, such as

@@ -54,6 +54,8 @@
 //
 // If a new order changes a key first, its result is right already, and the key needs no correction.
 //
+// The corrections wait if compaction may have hidden rows of a table from the replay (catch_up.go).
+//
 // # Why a crash needs no rule of its own
 //
 // Each checkpoint records the phase and its progress, and an attempt runs only one phase. The

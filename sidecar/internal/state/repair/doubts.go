@@ -118,8 +118,11 @@ func (o Orders) Doubt(r *checkpoint.Repair) error {
 	if !r.In(checkpoint.Replaying) || !r.Done || !o.Request.Caused(r) {
 		return nil
 	}
-	return CheckReplay(r, slices.Concat(o.Request.Accepted, o.acceptedLater))
+	return CheckReplay(r, o.accepted())
 }
+
+// accepted returns all consents for the request, which must not be nil.
+func (o Orders) accepted() []string { return slices.Concat(o.Request.Accepted, o.acceptedLater) }
 
 // mayCorrect reports whether the corrections may begin after the replay r: it is done, it is not
 // canceled, and no doubt holds it up.

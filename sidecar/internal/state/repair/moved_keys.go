@@ -73,3 +73,16 @@ func keysHaveMoved(ctx context.Context, client *scan.Client, topic string) (bool
 	}
 	return len(hashes) == 0, nil
 }
+
+// MayOutliveTombstones reports whether a topic may have a row in one partition, whose tombstone
+// compaction has removed from another.
+func MayOutliveTombstones(ctx context.Context, client *scan.Client, topic string) (bool, error) {
+	if moved, err := keysHaveMoved(ctx, client, topic); err != nil || !moved {
+		return false, err
+	}
+	t, err := client.Describe(ctx, topic)
+	if err != nil {
+		return false, err
+	}
+	return client.FindsCompaction(ctx, t, t.Spans)
+}

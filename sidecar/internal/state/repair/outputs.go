@@ -209,7 +209,8 @@ func (t *sinkTopic) offsetsAt(from *checkpoint.Savepoint) (offsets []int64, skip
 // changed since the repair began. w has the current end offsets of the outputs.
 //
 // Fit sets the offsets up to which each topic is corrected, and skips a topic that was recreated or
-// removed. Until the corrections begin, it also sets the cut.
+// removed. Until the corrections begin, it also sets the cut. When they begin, it decides whether the
+// job must catch up first.
 func (j *Job) Fit(ctx context.Context, r *checkpoint.Repair, w *checkpoint.Written) error {
 	skips, err := j.maySkipInput(ctx, r.Starts)
 	if err != nil {
@@ -241,6 +242,9 @@ func (j *Job) Fit(ctx context.Context, r *checkpoint.Repair, w *checkpoint.Writt
 	}
 
 	if r.In(checkpoint.Correcting) {
+		if j.mustCatchUp(ctx, r) {
+			r.CatchUp = checkpoint.CatchingUp
+		}
 		r.Starts, r.Cut = nil, nil
 		return nil
 	}

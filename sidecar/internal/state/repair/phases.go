@@ -101,6 +101,9 @@ func (o Orders) Next(r *checkpoint.Repair) *checkpoint.Repair {
 	case r.In(checkpoint.Replaying, checkpoint.Correcting):
 		next := *r
 		next.Outputs = slices.Clone(r.Outputs)
+		if r.CatchUp == checkpoint.CaughtUp {
+			next.CatchUp = ""
+		}
 		if o.mayCorrect(r) {
 			next.Phase, next.Done = checkpoint.Correcting, false
 		}
@@ -113,8 +116,8 @@ func (o Orders) Next(r *checkpoint.Repair) *checkpoint.Repair {
 
 // EndsAttempt reports whether the current attempt must be drained, because an attempt runs only one
 // phase and another is due. That is so when a pause or a rebuild begins, when a phase is done or is
-// given up, and when the rows of a topic must be written again (tombstones.go). r is the repair in
-// the last checkpoint, or nil.
+// given up, when the job has caught up (catch_up.go), and when the rows of a topic must be written
+// again (tombstones.go). r is the repair in the last checkpoint, or nil.
 func (o Orders) EndsAttempt(r *checkpoint.Repair) bool {
 	switch {
 	case r == nil:
@@ -123,7 +126,7 @@ func (o Orders) EndsAttempt(r *checkpoint.Repair) bool {
 		// The request no longer asks for a pause, or was replaced. Or the pause is done, and the new
 		// pipeline can start, here or on another instance.
 		return !o.Pauses() || !o.Request.Caused(r) || r.Done && (o.Rebuilds() || o.HandsOver)
-	case slices.ContainsFunc(r.Outputs, awaitsRewrite):
+	case r.CatchUp == checkpoint.CaughtUp, slices.ContainsFunc(r.Outputs, awaitsRewrite):
 		return true
 	}
 	return o.Abandons(r) || o.mayCorrect(r)
@@ -157,6 +160,9 @@ func (o Orders) Describe(r *checkpoint.Repair) string {
 	case r.In(checkpoint.Replaying):
 		return fmt.Sprintf("replaying for a repair: %d input offsets are left, and %d rows are held back",
 			r.Remaining, sum.Pending)
+	case r.CatchesUp():
+		return fmt.Sprintf("catching up for a repair: %d rows are held back until the compacted tables are read to their ends",
+			sum.Pending)
 	case awaitsDatabase(r):
 		return "correcting the outputs: the topics are corrected, and the repair waits for the database"
 	}

@@ -58,10 +58,12 @@ func (s *summary) noteSettled(n record.CheckpointID, all *reports) {
 		behind = behind || all.bySubtask[subtask].Behind
 		read.Positions = append(read.Positions, all.bySubtask[subtask].Positions...)
 	}
+	s.read = read.Positions
 
 	switch {
-	// During a repair, the topics do not reflect the input positions, so no input counts as settled.
-	case s.repair != nil:
+	// During a repair, the topics do not reflect the input positions, so no input counts as settled. A
+	// job that catches up must know which results its correctors have, but no manifest stores that.
+	case s.repair != nil && !s.repair.CatchesUp():
 		s.settleAll(checkpoint.Settled{})
 	// Some subtask still holds results of the input that it has read.
 	case behind:

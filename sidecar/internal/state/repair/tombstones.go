@@ -20,6 +20,18 @@ import (
 // asks the database whether it merges keys in that way. If so, the repair waits until the database
 // has applied the tombstones, and then writes all rows again; see correct/rewrite.go.
 
+// DeletesInDatabase reports whether the tombstones of a topic delete rows in a database table.
+func DeletesInDatabase(g *topology.Graph, topic string) bool {
+	return slices.ContainsFunc(g.ReadingBack(), func(s *topology.SinkNode) bool {
+		return s.Topic == topic && topology.DestinationOf(s).Table.Upserts()
+	})
+}
+
+// ReachesDatabase reports whether the tombstones of the repair r can delete rows in a database table.
+func ReachesDatabase(g *topology.Graph, r *checkpoint.Repair) bool {
+	return slices.ContainsFunc(r.Outputs, func(c checkpoint.Correction) bool { return DeletesInDatabase(g, c.Topic) })
+}
+
 // databasePoll is the time between two reads of a database's offsets.
 const databasePoll = 200 * time.Millisecond
 

@@ -41,21 +41,26 @@ type Tracker struct {
 		// effects has, by topic, what the repair's tombstones have done to a database; see
 		// tombstones.go. The map is replaced, and never changed.
 		effects map[string]tombstoneEffect
+		// caughtUp is true once the corrections need no further input; see catch_up.go.
+		caughtUp bool
 	}
 }
 
 // reports holds the reports of all subtasks for one checkpoint.
 type reports struct {
 	bySubtask map[int]*control.Report
-	// effects is the Tracker's map at the first report, so that the checkpoint's summary does not
-	// change between its manifest and its commit.
-	effects map[string]tombstoneEffect
+	// effects and caughtUp are the Tracker's at the first report, so that the checkpoint's summary does
+	// not change between its manifest and its commit.
+	effects  map[string]tombstoneEffect
+	caughtUp bool
 }
 
 // summary describes the job at a checkpoint. Its values are never changed.
 type summary struct {
 	written *checkpoint.Written
 	repair  *checkpoint.Repair
+	// read has the input positions.
+	read []record.Position
 	// settled counts the last checkpoints that had no work left.
 	settled int
 	// pending has, by topic, the input whose results may not all have reached it; see settled.go.
@@ -89,7 +94,7 @@ func (t *Tracker) Report(r *control.Report) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.mu.open[r.Checkpoint] == nil {
-		t.mu.open[r.Checkpoint] = &reports{map[int]*control.Report{}, t.mu.effects}
+		t.mu.open[r.Checkpoint] = &reports{map[int]*control.Report{}, t.mu.effects, t.mu.caughtUp}
 	}
 	t.mu.open[r.Checkpoint].bySubtask[r.Subtask] = r
 }
@@ -104,6 +109,10 @@ func (t *Tracker) Complete(m *checkpoint.Manifest) {
 	defer t.mu.Unlock()
 	s := t.at(m.Checkpoint)
 	m.Written, m.Repair = s.written, s.repair
+	if s.repair.CatchesUp() { // the settled results have reached only the correctors
+		m.Written = new(*s.written)
+		m.Written.Settled, m.Written.SettledTopics = checkpoint.Settled{}, nil
+	}
 }
 
 // Committed notes the commit of checkpoint n.
@@ -204,6 +213,12 @@ func (s *summary) advance(all *reports, ends map[string][]int64) {
 	for i := range r.Outputs {
 		r.Outputs[i].Tally = all.tally(r.Outputs[i].Topic)
 		finished = finished && r.Outputs[i].Finished()
+	}
+	if r.CatchesUp() {
+		if all.caughtUp {
+			r.CatchUp = checkpoint.CaughtUp
+		}
+		return
 	}
 	if r.In(checkpoint.Correcting) {
 		harmless := judgeTombstones(r.Outputs, all.effects)

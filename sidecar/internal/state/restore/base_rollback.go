@@ -66,14 +66,13 @@ func rollBack(
 
 	// at.began enters the rollback into the history of the queries, whether or not it needs a repair.
 	at.began = &repair.Beginning{From: saved.Savepoint, Kept: kept}
-	// The rollback needs a repair if it has a topic to correct or to keep, or a recreated upsert
-	// topic to fill. Otherwise its upsert topics all stay uncorrected, and that outcome is recorded
-	// at once.
+	// The rollback needs a repair if it has a topic to correct or to keep, a recreated upsert topic to
+	// fill, or deletes in a database to guard. Otherwise its upsert topics all stay uncorrected, and
+	// that outcome is recorded at once.
 	isRecreated := len(r.Outputs) > 0 && repair.Recreated(at.Outputs, saved.Outputs) != nil
-	// A recreated topic is filled at the end of a repair, unless the job's settings rule repairs out.
-	refillsLater := isRecreated && repair.Unsupported(s) == ""
+	hasOtherWork := (isRecreated || repair.ReachesDatabase(s.Graph, r)) && repair.Unsupported(s) == ""
 	switch {
-	case len(r.Corrected())+len(kept) > 0 || refillsLater:
+	case len(r.Corrected())+len(kept) > 0 || hasOtherWork:
 		at.Repair = r
 	case len(r.Outputs) > 0 && !load.isDryRun():
 		closer := repairCloser{settings: s, catalog: load.catalog, status: load.status, written: m.Written}
