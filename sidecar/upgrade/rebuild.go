@@ -192,6 +192,9 @@ func (r *Rebuild) plan(ctx context.Context, last *checkpoint.Manifest) error {
 			return err
 		}
 	}
+	if err := r.findRevivedRows(ctx, plan, last); err != nil {
+		return err
+	}
 	return r.findRisksInTopics(ctx, plan, last)
 }
 

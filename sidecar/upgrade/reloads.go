@@ -27,14 +27,19 @@ import (
 // ask whether the tables are right, and so need not read their topics.
 func (r *Rebuild) findIncidents(ctx context.Context, last *checkpoint.Manifest) error {
 	o := r.options
+	former, err := restore.BeforeReplay(ctx, r.job.Catalog, last)
+	if err != nil {
+		return err
+	}
 	// A lost checkpoint has taken the earlier reloads with it, so its rebuild must name them.
+	isNeeded := o.Verify || len(o.Reload) > 0 || forgetsReloads(former)
 	isEdit := r.loss == nil && (last.Written == nil || last.Written.Revision != r.Revision)
-	if !o.Verify && len(o.Reload) == 0 && (o.From != "" || isEdit && len(o.Also) == 0) {
+	if !isNeeded && (o.From != "" || isEdit && len(o.Also) == 0) {
 		return nil
 	}
 
-	if err := r.readIncidents(ctx, last); err != nil {
-		if o.Verify || len(o.Reload) > 0 {
+	if err := r.readIncidents(ctx, former); err != nil {
+		if isNeeded {
 			return fmt.Errorf("looking for truncates and snapshots in the input: %w", err)
 		}
 		r.passes(err)
@@ -54,17 +59,16 @@ func (r *Rebuild) findIncidents(ctx context.Context, last *checkpoint.Manifest) 
 	return nil
 }
 
-func (r *Rebuild) readIncidents(ctx context.Context, last *checkpoint.Manifest) error {
+// readIncidents sets r.Incidents. former is the checkpoint that the rebuild follows.
+func (r *Rebuild) readIncidents(ctx context.Context, former *checkpoint.Manifest) (err error) {
 	j, g := r.job, r.job.Settings.Graph
 	if !slices.ContainsFunc(g.Sources, func(s topology.SourceNode) bool { return s.Shape.Table && s.File == nil }) {
 		return nil
 	}
-	former, err := restore.BeforeReplay(ctx, j.Catalog, last)
-	if err == nil && r.options.Compile != nil && g.UsesSchemas() {
-		g, err = r.options.Compile(registry.ReadOnly(ctx))
-	}
-	if err != nil {
-		return err
+	if r.options.Compile != nil && g.UsesSchemas() {
+		if g, err = r.options.Compile(registry.ReadOnly(ctx)); err != nil {
+			return err
+		}
 	}
 
 	var job *repair.Job
@@ -85,7 +89,7 @@ func (r *Rebuild) readIncidents(ctx context.Context, last *checkpoint.Manifest) 
 	}
 	defer client.Close()
 	for _, in := range list {
-		f, err := reload.Find(ctx, client, in)
+		f, err := findIncident(ctx, client, in, former)
 		if err != nil {
 			return err
 		} else if f == nil {

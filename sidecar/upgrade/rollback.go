@@ -209,6 +209,9 @@ func (r *Rollback) preview(ctx context.Context) (err error) {
 	if err := r.previewGrowth(ctx); err != nil {
 		return err
 	}
+	if err := r.previewMovedUpdates(ctx); err != nil {
+		return err
+	}
 	rewind, err := ops.CompareRollback(ctx, &j.Settings, r.saved, r.last)
 	if err != nil {
 		return err

@@ -57,8 +57,12 @@ func (c *rebuildCommand) reloadWays(r *upgrade.Rebuild) (ways []string) {
 		if f.Obstacle != "" {
 			condition = f.Obstacle + "; with a complete snapshot"
 		}
+		flags := []string{reloadFlag, tables}
+		if r.LostState && slices.Contains(c.options.Accepted, lostState) {
+			flags = append(flags, acceptLostState)
+		}
 		ways = append(ways, f.Incident+", so the results may have stale rows; "+condition+
-			", this is your consent to delete the others: "+c.commandFor("rebuild", reloadFlag, tables))
+			", this is your consent to delete the others: "+c.commandFor("rebuild", flags...))
 	}
 	return ways
 }

@@ -82,7 +82,7 @@ var timingAlone = regexp.MustCompile(`to continue anyway: .* --accept=timing\n`)
 
 // rebuildLostState returns the command, once it has asked for the instances and they are started.
 func (l *life) rebuildLostState(o operation) *process.Process {
-	args := []string{"rebuild", "--yes", "--accept=lost-state"}
+	args := []string{"rebuild", "--yes", "--accept=lost-state,later-repair"} // see forgetReloads
 	if slices.ContainsFunc(l.services.history, func(c change) bool { return c.late }) {
 		args = append(args, countLate) // the lost store has the earlier flag
 	}

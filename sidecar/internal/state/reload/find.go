@@ -30,6 +30,8 @@ type Input struct {
 	Lost bool
 	// Reloaded has the starts of earlier reloads.
 	Reloaded tablestart.Set
+	// Ends, unless it is nil, has the offset in each partition from which records are ignored.
+	Ends map[int32]int64
 }
 
 // Finding is an incident after which the job may have rows that the table has lost.
@@ -87,6 +89,9 @@ func Find(ctx context.Context, client *scan.Client, in Input) (*Finding, error) 
 	}
 	for p, span := range topic.Spans {
 		span.From = max(span.From, earlier.Offset(int32(p))) //nolint:gosec // a partition
+		if in.Ends != nil {
+			span.To = max(span.From, min(span.To, in.Ends[int32(p)])) //nolint:gosec // a partition
+		}
 		s.spans = append(s.spans, span)
 		s.start.Offsets, s.start.Seen = append(s.start.Offsets, span.From), append(s.start.Seen, span.To)
 	}
