@@ -228,7 +228,7 @@ func (r *Repair) check(f *faults) {
 
 	f.add(!contract.ValidElement(r.ID), "repair %q: bad ID", r.ID)
 	f.add(!r.In(Pausing, Replaying, Correcting), "repair %s: unknown phase %q", r.ID, r.Phase)
-	f.add(r.CatchesUp() && r.CatchUp != CatchingUp && r.CatchUp != CaughtUp, "repair %s: unknown step %q", r.ID, r.CatchUp)
+	f.add(!slices.Contains([]CatchUp{"", CatchingUp, CaughtUp}, r.CatchUp), "repair %s: unknown step %q", r.ID, r.CatchUp)
 	checkPositions(f, r.Cut)
 	for _, c := range r.Corrected() {
 		f.add(len(c.To) == 0 || len(c.From) != len(c.To), "repair of topic %q: offsets are missing", c.Topic)

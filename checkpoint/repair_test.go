@@ -64,3 +64,13 @@ func TestWrittenNeedsNoNewVersion(t *testing.T) {
 		t.Errorf("the manifest is written as %s", content)
 	}
 }
+
+func TestTheStoredFormOfACatchUp(t *testing.T) {
+	for stored, want := range map[string]CatchUp{"reading": CatchingUp, "done": CaughtUp, "later": ""} {
+		var r Repair
+		err := strict([]byte(`{"id":"r","phase":"correcting","catch_up":"`+stored+`"}`), &r)
+		if err != nil || (r.validate() == nil) != (want != "") || want != "" && r.CatchUp != want {
+			t.Errorf("%s is read as %q (%v, %v)", stored, r.CatchUp, err, r.validate())
+		}
+	}
+}

@@ -82,7 +82,7 @@ func (j *Job) withoutCompared(ctx context.Context, r *checkpoint.Repair, tables 
 	if err != nil || former.Lost != nil || !former.Written.HasHistory() {
 		return tables
 	}
-	return slices.DeleteFunc(tables, func(s topology.Source) bool {
+	return slices.DeleteFunc(slices.Clone(tables), func(s topology.Source) bool {
 		return stored.TableStep(stored.Checkpoint{Manifest: former}, subscription.SourceOf(s.Name)) != nil
 	})
 }
@@ -132,7 +132,7 @@ type Backlog struct {
 	tracker *Tracker
 	// from and to are the positions between which the current round reads. to is nil between rounds.
 	from, to []record.Position
-	// tables are the sources of to.
+	// tables are the sources that the round reads.
 	tables []topology.Source
 	// read is when a checkpoint had first reached to, or zero. requested is the time of the last request
 	// for a checkpoint.

@@ -161,8 +161,8 @@ func (o Orders) Describe(r *checkpoint.Repair) string {
 		return fmt.Sprintf("replaying for a repair: %d input offsets are left, and %d rows are held back",
 			r.Remaining, sum.Pending)
 	case r.CatchesUp():
-		return fmt.Sprintf("catching up for a repair: %d rows are held back until the compacted tables are read to their ends",
-			sum.Pending)
+		return fmt.Sprintf("catching up for a repair: %d rows are held back until the compacted tables "+
+			"are read to their ends", sum.Pending)
 	case awaitsDatabase(r):
 		return "correcting the outputs: the topics are corrected, and the repair waits for the database"
 	}
