@@ -14,12 +14,16 @@ const (
 	damageOperator = "weir.damage"
 	totalsOperator = "weir.totals"
 	ratesOperator  = "weir.rates"
+	eraOperator    = "weir.era"
 	// startsOperator has Written.TableStarts, which an earlier release may leave out in the same way.
 	startsOperator = "weir.table_starts"
 )
 
 // appendLasting appends the handles that m needs.
 func (m *Manifest) appendLasting(states []record.StateHandle) []record.StateHandle {
+	if m.Era != (Era{}) {
+		states = append(states, supplement(eraOperator, m.Era))
+	}
 	if m.Written != nil && len(m.Written.TableStarts) > 0 {
 		states = append(states, supplement(startsOperator, m.Written.TableStarts))
 	}
@@ -42,6 +46,7 @@ func (m *Manifest) unpackLasting() error {
 		m.cutSupplement(totalsOperator, &m.Totals),
 		m.cutSupplement(ratesOperator, &m.Rates),
 		m.unpackTableStarts(),
+		m.cutSupplement(eraOperator, &m.Era),
 	)
 }
 

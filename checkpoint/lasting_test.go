@@ -70,3 +70,9 @@ func TestDamageHidesNothingFromAnEarlierRelease(t *testing.T) {
 		t.Errorf("the manifest has version %d", m.version())
 	}
 }
+
+func TestTheEraMatchesItsGoldenFile(t *testing.T) {
+	m := lastingManifest()
+	m.Era = Era{Pipeline: "0a1b2c3d4e5f", Run: "000002.abc"}
+	checkGolden(t, "era-manifest.json", m, (*Manifest).Encode, Decode)
+}

@@ -114,6 +114,8 @@ type Manifest struct {
 	Damage damage.List `json:"-"`
 	Totals totals.List `json:"-"`
 	Rates  rates.Table `json:"-"`
+	// Era tells since when the job has run this pipeline. It is stored in the same way.
+	Era Era `json:"-"`
 }
 
 // version returns the oldest manifest version that can represent m.

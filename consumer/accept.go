@@ -8,12 +8,14 @@ import (
 	"slices"
 	"time"
 
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/contracts/consent"
 	"github.com/weirstream/weir/record"
 )
 
 // This file detects stored positions that no longer fit their topics, and handles --accept-loss.
 //
-// With that flag, an administrator accepts data loss in a source. Each position of the source that
+// With that flag, an administrator accepts one incident in a source. Each position of the source that
 // cannot be resumed is then logged and replaced. Its valid positions stay, so no other record is
 // skipped or read again.
 
@@ -25,6 +27,7 @@ func (c *Consumer) restored(s Source, id record.TopicID, partitions int) (
 	found map[int32]record.Position, start int64, err error,
 ) {
 	found, start = map[int32]record.Position{}, s.Start
+	accepted := false // the consent to the first fault covers the other partitions
 	for _, p := range c.opts.Positions {
 		if p.Source != s.Name {
 			continue
@@ -36,9 +39,10 @@ func (c *Consumer) restored(s Source, id record.TopicID, partitions int) (
 			p.ClusterID = c.siteOf(s.Topic).id
 			found[p.Partition] = p
 			start = StartEarliest // partitions without a position were added since the checkpoint
-		case !s.AcceptLoss:
+		case !accepted && !s.accepts(fault):
 			return nil, 0, fault
 		default:
+			accepted = true
 			c.opts.Logger.Warn("discarding a stored offset because of --accept-loss", "source", s.Name,
 				"topic", p.Topic, "partition", p.Partition,
 				"offset", p.Offset, "because", fault)
@@ -57,11 +61,11 @@ func (c *Consumer) restored(s Source, id record.TopicID, partitions int) (
 func unusable(p record.Position, s Source, id record.TopicID, partitions int) error {
 	switch {
 	case p.Topic != s.Topic:
-		return &RenamedError{Source: s.Name, Old: p.Topic, New: s.Topic}
+		return &RenamedError{Source: s.Name, Old: p.Topic, New: s.Topic, Edit: s.Edit}
 	case id.Replaces(p.TopicID):
 		return &RecreatedError{Source: s.Name, Topic: s.Topic, Partition: -1, Old: p.TopicID, New: id}
 	case int(p.Partition) >= partitions:
-		return &RecreatedError{Source: s.Name, Topic: s.Topic, Partition: p.Partition}
+		return &RecreatedError{Source: s.Name, Topic: s.Topic, Partition: p.Partition, At: p}
 	}
 	return nil
 }
@@ -69,7 +73,7 @@ func unusable(p record.Position, s Source, id record.TopicID, partitions int) er
 // Renamed returns a *RenamedError if a source reads another topic than in the checkpoint, and a
 // *RenamedSourceError if a topic's source has a new name. Either is probably a mistake: the stored
 // offsets would not apply, so the job might read the topic from its beginning. A source that accepts
-// a loss is exempt.
+// the error is exempt.
 func Renamed(sources []Source, positions []record.Position) error {
 	before := map[string]string{}
 	for _, p := range positions {
@@ -80,17 +84,23 @@ func Renamed(sources []Source, positions []record.Position) error {
 		delete(gone, s.Name)
 	}
 	for _, s := range sources {
-		topic, known := before[s.Name]
-		switch {
-		case s.AcceptLoss:
-		case known && topic != s.Topic:
-			return &RenamedError{Source: s.Name, Old: topic, New: s.Topic}
-		case !known:
-			for _, old := range slices.Sorted(maps.Keys(gone)) {
-				if gone[old] == s.Topic {
-					return &RenamedSourceError{Topic: s.Topic, Old: old, New: s.Name}
-				}
-			}
+		if err := renamed(s, before, gone); err != nil && !s.accepts(err) {
+			return err
+		}
+	}
+	return nil
+}
+
+// renamed checks one source. before has the topic of each source in the checkpoint, and gone that of
+// each source that the pipeline lacks.
+func renamed(s Source, before, gone map[string]string) error {
+	topic, known := before[s.Name]
+	if known && topic != s.Topic {
+		return &RenamedError{Source: s.Name, Old: topic, New: s.Topic, Edit: s.Edit}
+	}
+	for _, old := range slices.Sorted(maps.Keys(gone)) {
+		if !known && gone[old] == s.Topic {
+			return &RenamedSourceError{Topic: s.Topic, Old: old, New: s.Name, Edit: s.Edit}
 		}
 	}
 	return nil
@@ -117,7 +127,8 @@ func (c *Consumer) leaveBehind() {
 // is accepted, it moves the partition past the gap and notifies its subtask. Otherwise it returns
 // the gap as an error; see partition.lost.
 func (c *Consumer) skip(p *partition, gap *GapError) error {
-	if !c.opts.Sources[p.at.Source].AcceptLoss {
+	gap.Anchor, gap.AtStart = p.start, !p.hasRead
+	if !c.opts.Sources[p.at.Source].accepts(gap) {
 		return p.lost(gap)
 	}
 	c.opts.Logger.Warn("skipping a gap in the input because of --accept-loss", "source", p.source, "topic", p.topic,
@@ -163,7 +174,7 @@ func (c *Consumer) findMissing(ctx context.Context, at *site) error {
 }
 
 // RenamedError says that the positions of a source are in another topic than the pipeline names.
-type RenamedError struct{ Source, Old, New string }
+type RenamedError struct{ Source, Old, New, Edit string }
 
 // Error names both topics, and the two ways to go on.
 func (e *RenamedError) Error() string {
@@ -176,12 +187,12 @@ func (e *RenamedError) Error() string {
 // OperatorDecides reports that the error needs an administrator. A restart cannot fix it.
 func (e *RenamedError) OperatorDecides() bool { return true }
 
-// Loss returns the source whose loss may be accepted. The new topic is then read from the source's
+// Loss returns the value of --accept-loss with which the new topic is read from the source's
 // configured start.
-func (e *RenamedError) Loss() string { return e.Source }
+func (e *RenamedError) Loss() string { return consent.Value(subscription.SourceOf(e.Source), e.Edit) }
 
 // RenamedSourceError says that a topic is read by a source of another name than in the checkpoint.
-type RenamedSourceError struct{ Topic, Old, New string }
+type RenamedSourceError struct{ Topic, Old, New, Edit string }
 
 // Error names both sources, and what reading under the new name would do.
 func (e *RenamedSourceError) Error() string {
@@ -193,8 +204,10 @@ func (e *RenamedSourceError) Error() string {
 // OperatorDecides reports that the error needs an administrator. A restart cannot fix it.
 func (e *RenamedSourceError) OperatorDecides() bool { return true }
 
-// Loss returns the source whose loss may be accepted. It then reads from its configured start.
-func (e *RenamedSourceError) Loss() string { return e.New }
+// Loss returns the value of --accept-loss with which the source reads from its configured start.
+func (e *RenamedSourceError) Loss() string {
+	return consent.Value(subscription.SourceOf(e.New), e.Edit)
+}
 
 // MissingError means that the topic of a source has been missing for longer than MissingAfter.
 type MissingError struct {

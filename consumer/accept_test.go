@@ -3,12 +3,15 @@ package consumer
 import (
 	"context"
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/tests/virtual"
 )
+
+func acceptAll(error) bool { return true }
 
 // idOf is the topic id of the fixture's topic.
 func (f *fixture) idOf(t *testing.T) record.TopicID {
@@ -47,11 +50,12 @@ func TestPositionsThatMeanNothing(t *testing.T) {
 				Loss() string
 				OperatorDecides() bool
 			}
-			if !errors.As(err, c.want) || !errors.As(err, &lost) || lost.Loss() != c.loss || !lost.OperatorDecides() {
+			if !errors.As(err, c.want) || !errors.As(err, &lost) || !strings.HasPrefix(lost.Loss(), c.loss+"@") ||
+				!lost.OperatorDecides() {
 				t.Errorf("%s: %v", name, err)
 				continue
 			}
-			o.Sources[0].AcceptLoss = true
+			o.Sources[0].AcceptLoss = acceptAll
 			cons, err := New(t.Context(), f.cluster, o)
 			if err != nil {
 				t.Errorf("%s, accepted: %v", name, err)
@@ -77,7 +81,7 @@ func TestAnAcceptedGapIsSkipped(t *testing.T) {
 			o := f.options([]record.Position{
 				{Source: "src", Topic: "in", TopicID: f.idOf(t), Offset: c.offset, LeaderEpoch: -1},
 			})
-			o.Sources[0].AcceptLoss = true
+			o.Sources[0].AcceptLoss = acceptAll
 			cons, err := New(t.Context(), f.cluster, o)
 			if err != nil {
 				t.Fatal(err)
@@ -123,6 +127,34 @@ func TestATopicThatStaysAwayEndsTheConsumer(t *testing.T) {
 		var missing *MissingError
 		if err := <-ended; !errors.As(err, &missing) || missing.Topic != "in" {
 			t.Errorf("Run returned %v", err)
+		}
+	})
+}
+
+// Each instance reads one partition, and finds its gap.
+func TestAllInstancesPrintTheSameFlagForAGap(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		f.produce(t, 10)
+		var positions []record.Position
+		for p := range int32(2) {
+			positions = append(positions,
+				record.Position{Source: "src", Topic: "in", TopicID: f.idOf(t), Partition: p, Offset: 2, LeaderEpoch: -1})
+			if err := f.fake.DeleteRecords("in", p, 4); err != nil {
+				t.Fatal(err)
+			}
+		}
+		for own := range int32(2) {
+			o := f.options(positions)
+			o.Owner = func(_, p int32) int { return map[bool]int{true: 0, false: Elsewhere}[p == own] }
+			cons, err := New(t.Context(), f.cluster, o)
+			if err != nil {
+				t.Fatal(err)
+			}
+			gap, ok := errors.AsType[*GapError](cons.Run(t.Context()))
+			if !ok || gap.Partition != own || !gap.AtStart || gap.Loss() != LossAt(positions[0]) {
+				t.Errorf("the instance with partition %d has the gap %+v", own, gap)
+			}
 		}
 	})
 }

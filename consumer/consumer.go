@@ -103,6 +103,8 @@ type partition struct {
 	// first is true if the partition starts at its earliest offset, and no fetch has yet returned
 	// records or reached its end.
 	first bool
+	// hasRead is true once a fetch has returned records or reached the end, wherever the partition starts.
+	hasRead bool
 	// deposed is true if the metadata shows a leader change since the holder got the partition, or
 	// if the follower that serves it is out of sync.
 	deposed atomic.Bool
@@ -129,7 +131,7 @@ type partitionStats struct {
 
 // New returns a consumer, and finds out where each partition starts. If a stored position does not
 // belong to the topic that its source reads now, New fails with a *RecreatedError, *RenamedError or
-// *RenamedSourceError. With Source.AcceptLoss, it discards that position instead.
+// *RenamedSourceError. If Source.AcceptLoss agrees, it discards that position instead.
 func New(ctx context.Context, cluster *kafka.Cluster, o Options) (*Consumer, error) {
 	o.setDefaults()
 	c := &Consumer{cluster: cluster, opts: o, failure: make(chan error, 1)}

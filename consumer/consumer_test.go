@@ -304,7 +304,7 @@ func TestATruncatedLogThatHasGrownAgain(t *testing.T) {
 		if err := c.Run(t.Context()); !errors.As(err, &gap) || gap.Partition != 0 || gap.Wanted != 7 || gap.End != 4 {
 			t.Errorf("Run returned %v", err)
 		}
-		o.Sources[0].AcceptLoss = true
+		o.Sources[0].AcceptLoss = acceptAll
 		if c, err = New(t.Context(), f.cluster, o); err != nil {
 			t.Fatal(err)
 		}

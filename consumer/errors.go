@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/contracts/consent"
 	"github.com/weirstream/weir/record"
 )
 
@@ -14,6 +16,10 @@ type GapError struct {
 	Partition     int32
 	// Wanted is the next offset to read; the log holds First up to, but not including, End.
 	Wanted, First, End int64
+	// AtStart is true if the consumer has read nothing of the partition yet. Anchor identifies the
+	// incident: it is the stored position of this partition, or of the first one with a gap.
+	AtStart bool
+	Anchor  record.Position
 }
 
 // Error names the partition and the offsets that are gone.
@@ -32,9 +38,20 @@ func (e *GapError) Error() string {
 // OperatorDecides reports that the error needs an administrator. A restart cannot fix it.
 func (e *GapError) OperatorDecides() bool { return true }
 
-// Loss returns the source's name, which the CLI prints in its advice to use --accept-loss. With that
-// flag, reading continues after the gap.
-func (e *GapError) Loss() string { return e.Source }
+// Loss returns the value of --accept-loss with which reading continues after the gap.
+func (e *GapError) Loss() string { return LossAt(e.Anchor) }
+
+// LossAt returns the value of --accept-loss for a gap at the stored position p. It covers the gaps
+// that the whole source has at its start, however far retention has got by then. The first
+// checkpoint after the gap has another position in place of p, which ends the consent.
+func LossAt(p record.Position) string {
+	return consent.Value(subscription.SourceOf(p.Source), idAt("gap", p))
+}
+
+// idAt returns the ID of an incident that keeps a source from resuming at p.
+func idAt(kind string, p record.Position) string {
+	return consent.ID(kind, p.Topic, p.TopicID, p.Partition, p.Offset, p.LeaderEpoch)
+}
 
 // resume returns the offset at which reading can continue.
 func (e *GapError) resume() int64 {
@@ -50,7 +67,7 @@ func (e *GapError) resume() int64 {
 // plain error, which permits a restart. The next attempt resumes from that checkpoint, and detects
 // the gap again if it affects that position.
 func (p *partition) lost(gap *GapError) error {
-	if p.next > p.start.Offset {
+	if p.next != p.start.Offset {
 		return errors.New(gap.Error() + "; the job resumes from its last checkpoint")
 	}
 	return gap
@@ -63,6 +80,8 @@ type RecreatedError struct {
 	// is instead that the topic's ID has changed from Old to New.
 	Partition int32
 	Old, New  record.TopicID
+	// At is the position in Partition, unless that is -1.
+	At record.Position
 }
 
 // Error names what has changed: the id of the topic, or the partition that it lacks.
@@ -87,9 +106,13 @@ func copyHint(source string) string {
 // OperatorDecides reports that the error needs an administrator. A restart cannot fix it.
 func (e *RecreatedError) OperatorDecides() bool { return true }
 
-// Loss returns the name to give to --accept-loss, with which the job reads the new topic from its
-// beginning.
-func (e *RecreatedError) Loss() string { return e.Source }
+// Loss returns the value of --accept-loss with which the job reads the new topic from its beginning.
+func (e *RecreatedError) Loss() string {
+	if e.Partition >= 0 {
+		return consent.Value(e.Source, idAt("partition", e.At))
+	}
+	return consent.Replaced(e.Source, e.New)
+}
 
 // UnreadableError says that what a partition holds at an offset cannot be decoded, however often it is fetched.
 type UnreadableError struct {

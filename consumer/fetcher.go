@@ -379,7 +379,7 @@ func (f *fetcher) take(ctx context.Context, p *partition, got *wire.Fetched) (ka
 	// to a later start. That ends once it returns records or is at its end. An empty response below
 	// the end does not count, because the response may just have had no room for this partition.
 	if len(got.Records) > 0 || got.HighWatermark <= p.next {
-		p.first = false
+		p.first, p.hasRead = false, true
 	}
 	p.stats.highWatermark.Store(got.HighWatermark)
 	p.stats.lastStable.Store(got.LastStable)

@@ -178,7 +178,7 @@ func (c *Consumer) discover(ctx context.Context, source int32, s Source) error {
 		return fmt.Errorf("source %s: %w", s.Name, err)
 	}
 	at := c.siteOf(s.Topic)
-	if err := at.sameCluster(s, at.id); err != nil {
+	if err := at.sameCluster(s, at.id, record.Position{}); err != nil {
 		return err
 	}
 	if id := record.TopicID(topic.ID); id.Replaces(c.ids[source]) {

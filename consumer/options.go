@@ -14,12 +14,17 @@ type Source struct {
 	// Start says where to begin a partition without a position: kafka.Earliest, kafka.Latest or a
 	// time in milliseconds since the Unix epoch.
 	Start int64
-	// AcceptLoss allows positions that no longer exist in the topic to be discarded.
-	AcceptLoss bool
+	// AcceptLoss, unless it is nil, gets the error for a position that cannot be resumed, and reports
+	// whether the position may be discarded. Several goroutines may call it at once.
+	AcceptLoss func(err error) bool
+	// Edit is the ID of the edit, for the errors about a source that has another name or topic.
+	Edit string
 	// Discovered is true if a pattern selected the topic. Its deletion then ends Run with an error
 	// that permits another attempt, which no longer has the topic.
 	Discovered bool
 }
+
+func (s *Source) accepts(err error) bool { return s.AcceptLoss != nil && s.AcceptLoss(err) }
 
 // Options are what a consumer is built from.
 type Options struct {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/broker/subscription"
 )
 
 // maxListedGaps limits the partitions that an error names. It counts the others.
@@ -20,6 +21,10 @@ const maxListedGaps = 12
 // partition 0 fails first. The returned error wraps gap, and also lists the lost offsets of
 // partition 3.
 func (c *Consumer) withOtherGaps(ctx context.Context, gap *GapError) error {
+	err := error(gap)
+	if source := subscription.SourceOf(gap.Source); source != gap.Source {
+		err = fmt.Errorf("%w; accepting the loss covers all topics of %s", gap, source)
+	}
 	offsets := c.unreadOffsets(gap.Source)
 	delete(offsets, gap.Partition)
 	var others []kafka.TopicPartition
@@ -27,13 +32,16 @@ func (c *Consumer) withOtherGaps(ctx context.Context, gap *GapError) error {
 		others = append(others, kafka.TopicPartition{Topic: gap.Topic, Partition: partition})
 	}
 	if len(others) == 0 {
-		return gap
+		return err
 	}
 
 	logs, _ := c.cluster.ExtentsNow(ctx, others) // the text names each partition without an answer
 	var list []string
 	for _, tp := range others {
 		log, known := logs[tp]
+		if offset := offsets[tp.Partition]; known && (offset < log.First || offset > log.End) {
+			c.anchor(gap, tp.Partition)
+		}
 		switch offset := offsets[tp.Partition]; {
 		case !known:
 			list = append(list, fmt.Sprintf("perhaps %v (no answer)", tp))
@@ -44,13 +52,24 @@ func (c *Consumer) withOtherGaps(ctx context.Context, gap *GapError) error {
 		}
 	}
 	if len(list) == 0 {
-		return gap
+		return err
 	}
 	if more := len(list) - maxListedGaps; more > 0 {
 		list = append(list[:maxListedGaps], fmt.Sprintf("and %d more", more))
 	}
 	return fmt.Errorf("%w; accepting the loss also covers the restored offsets that are gone in %s",
-		gap, strings.Join(list, ", "))
+		err, strings.Join(list, ", "))
+}
+
+// anchor lets the restored position of a further partition with a gap identify the incident, if that
+// partition comes first. All instances then print the same flag. After the start, the restored
+// position of another instance may be out of date.
+func (c *Consumer) anchor(gap *GapError, partition int32) {
+	for _, p := range c.opts.Positions {
+		if gap.AtStart && p.Source == gap.Source && p.Partition == partition && partition < gap.Anchor.Partition {
+			gap.Anchor = p
+		}
+	}
 }
 
 // unreadOffsets returns the restored offset of each partition of a source, unless this consumer has

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/contracts/consent"
 	"github.com/weirstream/weir/internal/report/seldom"
 	"github.com/weirstream/weir/record"
 )
@@ -81,22 +82,26 @@ func (at *site) owns(p record.Position, s Source) error {
 	if p.Topic != s.Topic {
 		return nil
 	}
-	return at.sameCluster(s, p.ClusterID)
+	return at.sameCluster(s, p.ClusterID, p)
 }
 
 // sameCluster returns an *OtherClusterError if the cluster ID has changed. The parameter before is
 // the ID that the positions of s belong to, and it is compared with the ID that the brokers report
-// now. If either ID is unknown (empty), there is nothing to compare.
-func (at *site) sameCluster(s Source, before string) error {
+// now. If either ID is unknown (empty), there is nothing to compare. p is the stored position, if any.
+func (at *site) sameCluster(s Source, before string, p record.Position) error {
 	if now := at.cluster.ID(); before != "" && now != "" && now != before {
-		return &OtherClusterError{Source: s.Name, Cluster: at.cluster.Name(), Old: before, New: now}
+		return &OtherClusterError{Source: s.Name, Cluster: at.cluster.Name(), Old: before, New: now, At: p}
 	}
 	return nil
 }
 
 // OtherClusterError means that the brokers of a remote source belong to another Kafka cluster than
 // its positions. Old and New are cluster IDs.
-type OtherClusterError struct{ Source, Cluster, Old, New string }
+type OtherClusterError struct {
+	Source, Cluster, Old, New string
+	// At is the first stored position of the source. It is zero if the cluster has changed since the start.
+	At record.Position
+}
 
 // Error names both clusters and the setting to correct.
 func (e *OtherClusterError) Error() string {
@@ -107,5 +112,11 @@ func (e *OtherClusterError) Error() string {
 // OperatorDecides reports that a restart cannot fix the error.
 func (e *OtherClusterError) OperatorDecides() bool { return true }
 
-// Loss returns the name with which --accept-loss reads the new cluster's topic from its beginning.
-func (e *OtherClusterError) Loss() string { return e.Source }
+// Loss returns the value of --accept-loss with which the job reads the new cluster's topic from its
+// beginning. Without a stored position it returns "", and the next start has the value.
+func (e *OtherClusterError) Loss() string {
+	if e.At.Topic == "" {
+		return ""
+	}
+	return consent.Value(e.Source, idAt("cluster "+e.New, e.At))
+}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
+	"github.com/weirstream/weir/tests/consenttest"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/topology"
@@ -124,10 +125,10 @@ func TestAChangedPipelineGoesOn(t *testing.T) {
 		b.start()
 		var loss *sidecar.StateLossError
 		b.fails(&loss)
-		if loss.Option() != "--drop-state=per_customer" || len(loss.Changes) != 1 || loss.Changes[0].Field != "last" {
+		if len(loss.Operators) != 1 || len(loss.Changes) != 1 || loss.Changes[0].Field != "last" {
 			t.Fatalf("%s: %v", loss.Option(), loss)
 		}
-		b.settings.Restore.DropState = loss.Operators
+		b.settings.Restore.DropState = consenttest.Values(t, loss.Option(), "--drop-state=per_customer")
 		for range 2 { // the second start goes on from a checkpoint
 			b.order(300)
 			b.start()
@@ -255,7 +256,7 @@ func TestBadChangesAreRefused(t *testing.T) {
 			"another key": {func(o *topology.OperatorSpec, _ *topology.Spec) { o.Key = "item" },
 				"totals: incompatible, its state is keyed by customer, but the key is now item. Undo the change, " +
 					"or drop that state; " +
-					"if the new expression yields the same keys, --same-keys=totals keeps it"},
+					"if the new expression yields the same keys, --same-keys=totals@"},
 			"a field gone": {
 				func(o *topology.OperatorSpec, _ *topology.Spec) { o.Aggregate = o.Aggregate[:4] }, "totals.highest: dropped",
 			},

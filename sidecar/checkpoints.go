@@ -121,7 +121,7 @@ func (c *checkpoints) Prepare(ctx context.Context, done coordinator.Complete) (m
 	// producer.
 	if done.Checkpoint == a.Base.Checkpoint+1 && a.settings.ExactlyOnce() {
 		if err := a.FormerOutputs.CheckOrder(ctx, a.settings, done.Identity); err != nil {
-			return record.Blob{}, stored.InScript(a.settings, a.Transitions, err)
+			return record.Blob{}, stored.InScript(a.settings, a.Edit, a.Transitions, err)
 		}
 	}
 	a.status.NoteInFlight(done.InFlightBytes(), done.Unaligned)
@@ -134,7 +134,7 @@ func (c *checkpoints) Prepare(ctx context.Context, done coordinator.Complete) (m
 		Checkpoint: done.Checkpoint, Attempt: done.Attempt, Run: a.Run, Instance: a.settings.Instance,
 		Parent: done.Checkpoint - 1, Created: time.Now().UTC(),
 		Transaction: done.Identity, Groups: a.Plan.Groups, Plan: plan, Outputs: a.Written(),
-		Savepoint: a.Base.Savepoint,
+		Savepoint: a.Base.Savepoint, Era: a.Era,
 		Positions: slices.Concat(done.Positions, c.unread), States: states, InFlight: done.InFlight,
 		Cursors: a.cursors.List(),
 		Bound:   a.Bound, TableFiles: a.tables.Stored(),

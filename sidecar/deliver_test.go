@@ -15,6 +15,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
+	"github.com/weirstream/weir/tests/consenttest"
 	"github.com/weirstream/weir/tests/delivertest"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/virtual"
@@ -62,6 +63,14 @@ func (b *deliverBench) awaitDelivered(skipped ...kafkatest.Record) {
 func (b *deliverBench) awaitExactly(want []kafkatest.Record) {
 	b.t.Helper()
 	b.e.Until("the delivery", func(context.Context) error { return b.service.Compare(b.copies, want) })
+}
+
+// stopForConsent stops the job, and returns the --accept-loss that its status offers for the topic.
+func (b *deliverBench) stopForConsent() []string {
+	b.t.Helper()
+	s := b.job.Status()
+	b.stop()
+	return consenttest.Values(b.t, fmt.Sprint(s.Deliveries, s.Warnings), "--accept-loss="+b.copies)
 }
 
 func (b *deliverBench) awaitStatus(what string, holds func(admin.Status) bool) {
@@ -333,8 +342,7 @@ func TestRetentionThatOvertakesACursorHaltsThePartition(t *testing.T) {
 		b.awaitExactly(slices.DeleteFunc(b.e.ReadCommitted(b.copies),
 			func(r kafkatest.Record) bool { return r.Partition == 0 }))
 		b.awaitWarning("were deleted before they were delivered; restart with --accept-loss=" + b.copies)
-		b.stop()
-		b.settings.AcceptLoss = []string{b.copies}
+		b.settings.AcceptLoss = b.stopForConsent()
 		b.start()
 		b.awaitDelivered()
 		b.stop()
@@ -373,16 +381,15 @@ func TestCursorsFollowTheTopicAndAreNotDroppedSilently(t *testing.T) {
 		b.start()
 		var loss *sidecar.StateLossError
 		b.fails(&loss)
-		if loss.Option() != "--drop-state=deliver:"+b.copies {
-			t.Errorf("the error suggests %s", loss.Option())
-		}
+		consenttest.Flag(t, loss.Option(), "--drop-state=deliver:"+b.copies)
 
 		b.settings.Graph = b.graph("renamed", true)
 		b.start()
 		b.awaitDelivered()
 		b.stop()
 
-		b.settings.Graph, b.settings.Restore.DropState = b.graph("renamed", false), loss.Operators
+		b.settings.Graph = b.graph("renamed", false)
+		b.dropState("deliver:" + b.copies)
 		b.process(10)
 		if m, err := sidecar.LastCommitted(t.Context(), b.settings, b.catalog()); err != nil || len(m.Cursors) > 0 {
 			t.Errorf("the last checkpoint is %+v, %v", m, err)

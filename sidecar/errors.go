@@ -62,11 +62,11 @@ type (
 	HangError = osprocess.HangError
 )
 
-// Settings.AcceptLoss (--accept-loss) lists the sources and topics whose loss an administrator has
-// accepted. It may also have these two special values.
+// Settings.AcceptLoss (--accept-loss) names the sources and topics whose loss an administrator has
+// accepted, each with the ID of an incident. It may also have these two special names.
 const (
-	// Checkpoints is the value that lets a job start although all its checkpoints are lost.
+	// Checkpoints is the name that lets a job start although all its checkpoints are lost.
 	Checkpoints = failure.Checkpoints
-	// InFlight is the value that lets a job drop the in-flight records that it cannot process.
+	// InFlight is the name that lets a job drop the in-flight records that it cannot process.
 	InFlight = failure.InFlight
 )

@@ -176,8 +176,7 @@ func TestALostDirectoryBlocksFilesUntilTheLossIsAccepted(t *testing.T) {
 	b.awaitStatus("the refusal", func(s admin.Status) bool {
 		return strings.Contains(fmt.Sprint(s.Deliveries), "--accept-loss="+b.copies)
 	})
-	b.stop()
-	b.settings.AcceptLoss = []string{b.copies}
+	b.settings.AcceptLoss = b.stopForConsent()
 	b.start()
 	b.e.Until("the files", b.compare)
 	b.stop()

@@ -20,6 +20,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
+	"github.com/weirstream/weir/tests/consenttest"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/virtual"
 )
@@ -349,9 +350,10 @@ func TestOnlyItsOwnJobAppendsToAFormerOutput(t *testing.T) {
 		b.runEdited("")
 
 		b.forkFrom(older)
+		b.edit()
 		b.start()
-		b.failsWith("may append them too; to drop them, pass --drop-state=sorted.order")
-		b.settings.Restore.DropState = []string{"sorted.order"}
+		const advice = "may append them too; to drop them, pass --drop-state=sorted.order"
+		b.settings.Restore.DropState = consenttest.Values(t, <-b.done, advice)
 		b.runEdited("")
 		b.wantVersions("new01", "01")
 	})
@@ -473,7 +475,9 @@ func TestAFormerOutputIsNotDelivered(t *testing.T) {
 	defer server.Close()
 	b.sink = fmt.Sprintf(", 'weir.deliver.url' = '%s'", server.URL)
 	b.leaveWaiting()
-	b.sink, b.settings.Restore.DropState = "", []string{"deliver:" + b.former}
+	b.sink = ""
+	b.edit()
+	b.dropState("deliver:" + b.former)
 	b.runEdited("(20), but its destination does not")
 	b.wantVersions("01", "01")
 }
@@ -482,7 +486,8 @@ func TestTheRowsOfAFormerOutputCanBeDropped(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		b := newFormerBench(t)
 		b.leaveWaiting()
-		b.settings.Restore.DropState = []string{"o-keyed-upsert-sorted.order"}
+		b.edit()
+		b.dropState("o-keyed-upsert-sorted.order")
 		b.runEdited("")
 		b.wantVersions("", "")
 	})

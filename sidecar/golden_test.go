@@ -45,7 +45,7 @@ func TestSavepointsOfEachVersion(t *testing.T) {
 			b.produced = 100
 			b.order(100)
 			b.settings.Restore.Savepoint = "./" + folder
-			b.settings.AcceptLoss = []string{"orders"} // whose topic was another one
+			b.acceptLoss() // the topic of orders was another one
 			b.start()
 			b.awaitRows(out, 100)
 			b.stop()

@@ -158,6 +158,13 @@ func TestAStoreThatIsNotMounted(t *testing.T) {
 		b.start()
 		b.running()
 		b.stop()
+
+		// The flag does not accept the loss of the next store.
+		store := b.settings.Checkpoint.Store
+		b.settings.Checkpoint.Store.Dir = t.TempDir()
+		b.start()
+		b.fails(&empty)
+		b.settings.Checkpoint.Store = store
 		b.wantDamage("the checkpoints were lost")
 	})
 }
@@ -220,7 +227,7 @@ func TestALedgerOfAnotherNameKnowsNothing(t *testing.T) {
 		if err := <-b.done; !errors.As(err, &lost) || !lost.Renamed {
 			t.Fatalf("Run returned %v", err)
 		}
-		b.settings.AcceptLoss = []string{b.settings.Ledger}
+		b.settings.AcceptLoss = []string{lost.Loss()}
 		b.process(300)
 		b.check()
 		b.wantDamage("the ledger was lost")

@@ -101,8 +101,8 @@ func TestStateKeepsItsKeys(t *testing.T) {
 			b := newBench(t, e, statestore.Pebble)
 			out := e.CreateTopic("out", 4)
 			b.settings.Graph = b.payments(out, "decimal(v)")
-			// Its topic was another one.
-			b.settings.Restore.Savepoint, b.settings.AcceptLoss = "./testdata/"+folder, []string{"orders"}
+			b.settings.Restore.Savepoint = "./testdata/" + folder
+			b.acceptLoss() // its topic was another one
 			b.pay(out, 1)
 			b.settings.Restore.Savepoint, b.settings.AcceptLoss = "", nil
 			b.pay(out, 2)

@@ -119,7 +119,7 @@ func TestARecreatedLedgerIsDetectedWithoutTopicIDs(t *testing.T) {
 			if err := <-b.done; !errors.As(err, new(*sidecar.LostLedgerError)) {
 				t.Fatalf("Run returned %v", err)
 			}
-			b.settings.AcceptLoss = []string{b.settings.Ledger}
+			b.acceptLoss()
 			b.process(100)
 			b.check()
 		})

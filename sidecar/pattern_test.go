@@ -346,7 +346,7 @@ func TestAMatchingTopicIsDeletedWhileTheJobIsDown(t *testing.T) {
 		r.e.DeleteTopic(r.in + ".a")
 		r.start()
 		var loss interface{ Loss() string }
-		if err := <-r.done; !errors.As(err, &loss) || loss.Loss() != "src/"+r.in+".a" ||
+		if err := <-r.done; !errors.As(err, &loss) || !strings.HasPrefix(loss.Loss(), "src/"+r.in+".a@") ||
 			!strings.Contains(err.Error(), "was deleted") {
 			t.Fatalf("Run returned %v", err)
 		}

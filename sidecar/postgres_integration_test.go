@@ -87,8 +87,7 @@ func (b *postgresBench) boundedRun() {
 }
 
 func (b *postgresBench) restartAcceptingLoss() {
-	b.stop()
-	b.settings.AcceptLoss = []string{b.copies}
+	b.settings.AcceptLoss = b.stopForConsent()
 	b.start()
 }
 
@@ -199,7 +198,7 @@ func (b *postgresBench) recreatedTopic() {
 	b.e.DeleteTopic(b.copies)
 	b.e.CreateExactTopic(b.copies, 2)
 	b.writeTo("")
-	b.settings.AcceptLoss = []string{b.copies}
+	b.acceptLoss()
 	b.produce(200)
 	b.produced = 200
 	b.start()

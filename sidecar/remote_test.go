@@ -116,7 +116,7 @@ func TestARemoteSourceRefusesAnotherCluster(t *testing.T) {
 		if err := <-b.done; !errors.As(err, new(*consumer.OtherClusterError)) {
 			t.Fatalf("Run returned %v", err)
 		}
-		b.settings.AcceptLoss = []string{"far"}
+		b.acceptLoss()
 		b.start()
 		b.awaitAllCopies("first", "second")
 		b.stop()

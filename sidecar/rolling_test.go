@@ -404,11 +404,12 @@ func TestALoneCanaryDropsNoState(t *testing.T) {
 		d := newDeployment(t)
 		before := d.settings.Graph
 		after := d.revised(func(s *topology.Spec) { s.Operators, s.Sinks = nil, s.Sinks[1:] })
+		var dropCount []string
 		start := func(pipeline *topology.Graph, wait time.Duration) (*instance, *lines) {
 			m := d.newPod()
 			m.settings.Cluster.TakeoverAfter, m.settings.Version = wait, "1.2.3"
 			if pipeline == after {
-				m.settings.Restore.DropState = []string{"count"}
+				m.settings.Restore.DropState = dropCount
 			}
 			drops := m.logged("dropping state")
 			m.restart(pipeline)
@@ -416,6 +417,9 @@ func TestALoneCanaryDropsNoState(t *testing.T) {
 		}
 		old, _ := start(before, time.Hour)
 		d.processes(50)
+		edited := old.settings
+		edited.Graph = after
+		dropCount = plannedDrop(t, edited, d.catalog(), "count")
 
 		// The canary inherits the cluster.
 		canary, drops := start(after, time.Hour)

@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
+	"github.com/weirstream/weir/tests/consenttest"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/virtual"
 )
@@ -29,6 +30,31 @@ func (b *bench) savepoint(name string) *checkpoint.Saved {
 		b.t.Fatal(err)
 	}
 	return saved
+}
+
+// acceptLoss starts the job, and gives the settings the --accept-loss with which it refuses.
+func (b *bench) acceptLoss() {
+	b.t.Helper()
+	b.start()
+	var loss interface{ Loss() string }
+	b.fails(&loss)
+	b.settings.AcceptLoss = strings.Split(loss.Loss(), ",")
+}
+
+// dropState gives the settings a --drop-state for a step, with the ID that weir plan shows for it.
+func (b *bench) dropState(name string) {
+	b.t.Helper()
+	b.settings.Restore.DropState = plannedDrop(b.t, b.settings, b.catalog(), name)
+}
+
+func plannedDrop(t testing.TB, s sidecar.Settings, catalog *checkpoint.Catalog, name string) []string {
+	t.Helper()
+	s.Restore.DropState = []string{name}
+	c, err := sidecar.Compare(t.Context(), s, catalog, "checkpoint")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return consenttest.Values(t, c.Ignored, "--drop-state="+name)
 }
 
 // fails waits for the job to end, and stores its error in as. The error must be one that needs an

@@ -7,6 +7,7 @@ import (
 	"github.com/IBM/sarama"
 
 	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/contracts/consent"
 	"github.com/weirstream/weir/record"
 )
 
@@ -59,9 +60,9 @@ func (e *RecreatedError) Error() string {
 // OperatorDecides reports that the error needs an administrator. A restart cannot fix it.
 func (e *RecreatedError) OperatorDecides() bool { return true }
 
-// Loss returns the topic whose loss an administrator may accept. The job then writes new results
-// to it, and fills an upsert topic from its state.
-func (e *RecreatedError) Loss() string { return e.Topic }
+// Loss returns the value of --accept-loss with which the job writes new results to the topic, and
+// fills an upsert topic from its state.
+func (e *RecreatedError) Loss() string { return consent.Replaced(e.Topic, e.New) }
 
 // LostResultsError means that an output partition lacks the results of a committed checkpoint, because
 // the repair of its commit marker was interrupted.
@@ -88,8 +89,10 @@ func (e *LostResultsError) Error() string {
 // OperatorDecides reports that the error needs an administrator. A restart cannot fix it.
 func (e *LostResultsError) OperatorDecides() bool { return true }
 
-// Loss returns the topic whose loss an administrator may accept.
-func (e *LostResultsError) Loss() string { return e.Topic }
+// Loss returns the value of --accept-loss. It covers all partitions that the transaction has lost.
+func (e *LostResultsError) Loss() string {
+	return consent.Value(e.Topic, consent.ID("results", e.Transaction.ProducerID, e.Transaction.Epoch))
+}
 
 // LedgerError means that the ledger does not show which checkpoint is committed. Continuing would
 // lose or duplicate results.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/broker/wire"
+	"github.com/weirstream/weir/internal/contracts/consent"
 	"github.com/weirstream/weir/record"
 )
 
@@ -161,12 +162,12 @@ func (v *ledgerView) trustIntents() {
 
 // settleIntents withdraws the intents of earlier attempts. If the repair that an intent announces
 // has not written its commit marker, the records of that transaction may be lost. The intent then
-// stays in the ledger, and stops every recovery until --accept-loss names the topic.
+// stays in the ledger, and stops every recovery until --accept-loss accepts that.
 func (r *recovery) settleIntents(ctx context.Context) error {
 	for _, key := range slices.Sorted(maps.Keys(r.intents)) {
 		i := r.intents[key]
 		err := r.checkRepaired(ctx, i)
-		if errors.As(err, new(*LostResultsError)) && slices.Contains(r.opts.AcceptLoss, i.Topic) {
+		if lost, ok := errors.AsType[*LostResultsError](err); ok && consent.Given(r.opts.AcceptLoss, lost.Loss()) {
 			r.opts.Logger.Warn("continuing because of --accept-loss", "topic", i.Topic, "because", err)
 			if r.opts.Lost != nil {
 				r.opts.Lost(i.Topic)

@@ -42,13 +42,13 @@ func TestRule23AnAbortedRepairOfAnOutputStopsEveryStart(t *testing.T) {
 
 		want := txsink.LostResultsError{Topic: topic, Transaction: id, Certain: true}
 		for range 2 {
-			_, err := s.successor(s.outputs[1].Topic).Recover(t.Context(), nil)
+			_, err := s.successor(topic, (&txsink.LostResultsError{Topic: topic}).Loss()).Recover(t.Context(), nil)
 			if lost, ok := errors.AsType[*txsink.LostResultsError](err); !ok || *lost != want {
 				t.Fatalf("recovery ended with %v", err)
 			}
 		}
 
-		if _, err := s.successor(topic).Recover(t.Context(), nil); err != nil {
+		if _, err := s.successor(want.Loss()).Recover(t.Context(), nil); err != nil {
 			t.Fatalf("with the loss accepted: %v", err)
 		}
 		s.attempt()

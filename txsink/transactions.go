@@ -40,7 +40,7 @@ type TransactionOptions struct {
 	// GroupHistory helps to detect that another application uses Group, whose offsets the job must
 	// not overwrite (group_ownership.go). It may be nil.
 	GroupHistory GroupHistory
-	// AcceptLoss names the output topics for which Recover only logs a *LostResultsError.
+	// AcceptLoss has the values of LostResultsError.Loss for which Recover only logs a *LostResultsError.
 	AcceptLoss []string
 	// Lost, unless it is nil, is called by Recover with the topic of each such error.
 	Lost func(topic string)

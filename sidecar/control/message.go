@@ -98,6 +98,8 @@ type Deploy struct {
 	// Backfill describes the stored rows that go to new or changed readers. The digest in Plan
 	// covers it, so a worker that ignores it refuses to run.
 	Backfill *topology.Backfill `json:"backfill,omitempty"`
+	// Edit is the ID with which --accept-loss lets a source have another name or topic.
+	Edit string `json:"edit,omitempty"`
 	// Checkpoint is the checkpoint to restore, or 0. Manifest is the location of its manifest.
 	// Positions and States are its content.
 	Checkpoint record.CheckpointID  `json:"checkpoint"`

@@ -7,7 +7,9 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/consumer"
 	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/contracts/consent"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
 	"github.com/weirstream/weir/topology"
@@ -29,6 +31,9 @@ type Input struct {
 
 	// added is true if the savepoint has no position in the partition.
 	added bool
+	// saved is that position. loss is the value of --accept-loss with which a job skips what is Gone.
+	saved record.Position
+	loss  string
 }
 
 // Output is a topic that has results since the savepoint.
@@ -62,6 +67,7 @@ func inputsBetween(g *topology.Graph, saved, now []record.Position) []Input {
 		if inputs.Continues(g, p) {
 			list = append(list, Input{
 				Source: p.Source, Topic: p.Topic, Partition: p.Partition, From: p.Offset, To: max(p.Offset, reached(now, p)),
+				saved: p, loss: consumer.LossAt(p),
 			})
 		}
 	}
@@ -127,6 +133,9 @@ func (j *Job) checkRetention(ctx context.Context, list []Input) error {
 			// log ends before it, as after the topic was created again. An added partition has no
 			// saved offset.
 			in.Gone = !in.added && (!exists || log.First > in.From || log.End < in.From)
+			if t, err := brokers.Topic(ctx, in.Topic); err == nil && record.TopicID(t.ID).Replaces(in.saved.TopicID) {
+				in.loss = consent.Replaced(in.Source, t.ID)
+			}
 		}
 		return err
 	})

@@ -8,12 +8,13 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
-	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/internal/report/scriptnames"
+	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/internal/state/ops"
 	"github.com/weirstream/weir/sidecar/internal/state/repair"
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
+	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -264,9 +265,13 @@ func warningsOf(changes []topology.Change) []topology.Change {
 }
 
 // firstGone returns a *goneError for the first input whose loss is not accepted.
-func (j *Job) firstGone(inputs []Input) error {
-	for _, in := range inputs {
-		if in.Gone && !settings.AcceptsLoss(&j.Settings, in.Source) {
+func (j *Job) firstGone(list []Input) error {
+	var saved []record.Position
+	for _, in := range list {
+		saved = append(saved, in.saved)
+	}
+	for _, in := range list {
+		if in.Gone && !settings.AcceptsLoss(&j.Settings, in.loss) && !inputs.AcceptsGaps(&j.Settings, in.Source, saved) {
 			return &goneError{in}
 		}
 	}
@@ -283,7 +288,7 @@ func (e *goneError) Error() string {
 }
 
 // Loss returns the argument of --accept-loss.
-func (e *goneError) Loss() string { return subscription.SourceOf(e.Source) }
+func (e *goneError) Loss() string { return e.loss }
 
 // Request stores a request that expires after lifetime. It does nothing unless IsNew is true.
 func (r *Rollback) Request(ctx context.Context, lifetime time.Duration) error {

@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/planted"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/internal/state/repair"
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
 	"github.com/weirstream/weir/topology"
@@ -39,7 +40,7 @@ func RollbackRiskKinds() []string {
 // Its outputs are those of both. It does not use Kafka.
 func (r *Rollback) repairJob() *repair.Job {
 	s := r.job.Settings
-	s.Graph = topology.GraphFor(s.Graph, r.saved.Plan)
+	settings.UseVariant(&s, topology.GraphFor(s.Graph, r.saved.Plan))
 	outputs := slices.Clone(r.last.Outputs)
 	for _, saved := range r.saved.Outputs {
 		if !slices.ContainsFunc(outputs, func(t checkpoint.Topic) bool { return t.Topic == saved.Topic }) {

@@ -24,7 +24,7 @@ pipeline: ""
 files: {}
 # Further flags of weir run, such as --from-savepoint=NAME. The check of an upgrade does not get them.
 args: []
-# The flags that one edit needs: --drop-state, --accept-nulls, --same-keys or --accept-loss. The check
+# The flags that a refusal has printed, such as --drop-state=totals@5f0c21ab. The check
 # and the pods get them only in the upgrade that changes id or args.
 edit:
   id: ""

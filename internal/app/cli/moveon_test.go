@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/sidecar"
+	"github.com/weirstream/weir/tests/consenttest"
 	"github.com/weirstream/weir/tests/kafkatest"
 )
 
@@ -173,13 +174,6 @@ func outputRecreated(r *rig) {
 	r.goesOn(command)
 }
 
-func TestAcceptLossNamesWhatThereIs(t *testing.T) {
-	status, _, errOut := weir(t, "run", starterFile(t), "--accept-loss", "viws")
-	if status != exitUsage || !strings.Contains(errOut, "views") || !strings.Contains(errOut, "--drop-state") {
-		t.Errorf("status %d, %s", status, errOut)
-	}
-}
-
 func TestAnOutputWithMorePartitions(t *testing.T) {
 	r, file := ranOnce(t)
 	r.kafka.AddPartitions(r.job+"-copies", 5)
@@ -203,4 +197,18 @@ func TestALostStoreSuggestsABackupFirst(t *testing.T) {
 		!strings.Contains(rebuild, "weir rebuild p.yaml --accept=lost-state") {
 		t.Errorf("the report is:\n%s", &out)
 	}
+}
+
+// offered runs a command, and returns the consent with a prefix that it prints.
+func offered(t *testing.T, prefix string, args ...string) string {
+	t.Helper()
+	_, out, errOut := weir(t, args...)
+	return consenttest.Flag(t, out+errOut, prefix)
+}
+
+// planned returns a flag with the ID that weir plan shows for it.
+func planned(t *testing.T, file, flag string) string {
+	t.Helper()
+	_, out, _ := weir(t, "plan", file, "--against", "checkpoint", flag)
+	return consenttest.Flag(t, out, flag)
 }

@@ -78,7 +78,6 @@ func TestCommandsWithPatterns(t *testing.T) {
 		{"plan p.yaml --partitions orders.us=2,users-7=1,ticks=1", exitFine, []string{"source users/users-7"}},
 		{"tail p.yaml users/users-1", exitFine, []string{`{"plan":"free"}`}},
 		{"tail p.yaml users", exitUsage, []string{"users/TOPIC"}},
-		{"run p.yaml --accept-loss orders/users-1", exitUsage, []string{"no such source"}},
 	} {
 		status, out, errOut := weir(t, strings.Fields(c.command)...)
 		for _, want := range c.want {

@@ -55,7 +55,7 @@ checkpoint store, and lists what it has to assume.`,
 	against := cmd.Flags().String("against", "",
 		"compare with checkpoint, the last one committed, savepoint:NAME, or an older pipeline file")
 	cmd.Flags().Bool("steps", false, "with --against and SQL, list every step instead of the views that change")
-	var accepted consent
+	var accepted consentFlags
 	accepted.addFlags(cmd.Flags())
 	var output *string
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/app/cli/render"
+	"github.com/weirstream/weir/internal/contracts/consent"
 	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/topology"
@@ -28,6 +29,8 @@ type refusalAheadError struct {
 	from, savepoint string
 	// job is the pipeline file, with the flags of settings that go with it.
 	job []string
+	// isAssumed is true after a comparison with a file, which cannot tell the ID of the edit.
+	isAssumed bool
 }
 
 // Error lists the reasons for the refusal, and the weir run command with the options that override
@@ -64,7 +67,11 @@ func (e *refusalAheadError) Error() string {
 	if remedy != "" {
 		refused += "You can " + remedy + ". "
 	}
-	return refused + commandLine(command) + " would continue anyway"
+	refused += commandLine(command) + " would continue anyway"
+	if e.isAssumed {
+		refused += ", with the " + consent.UnknownID + " that --against checkpoint prints"
+	}
+	return refused
 }
 
 // OperatorDecides marks the error as a refusal. The command then exits with status 3, as the refused
@@ -72,10 +79,7 @@ func (e *refusalAheadError) Error() string {
 func (e *refusalAheadError) OperatorDecides() bool { return true }
 
 // planAgainst shows the state compatibility of each operator with a checkpoint or savepoint.
-func planAgainst(cmd *cobra.Command, c *config.Config, accepted *consent, file, against, output string) error {
-	if err := knownLosses(c, accepted.acceptLoss); err != nil {
-		return err
-	}
+func planAgainst(cmd *cobra.Command, c *config.Config, accepted *consentFlags, file, against, output string) error {
 	settings, err := sidecar.FromConfig(c, programOf(cmd.Context()).Version, newLogger(c.Log, cmd.ErrOrStderr()))
 	if err != nil {
 		return err
@@ -110,7 +114,9 @@ func reportComparison(
 		if savepoint == against {
 			savepoint = ""
 		}
-		err = errors.Join(err, &refusalAheadError{comparison.Refusals, comparison.Against, savepoint, sameJob(cmd, file)})
+		err = errors.Join(err, &refusalAheadError{
+			comparison.Refusals, comparison.Against, savepoint, sameJob(cmd, file), namesFile(against),
+		})
 	}
 	return err
 }
@@ -148,6 +154,9 @@ func writeComparison(w io.Writer, c *sidecar.Comparison, names *scriptnames.Name
 	}
 	for _, u := range c.Unmerged {
 		fmt.Fprintf(w, "  %s: %s\n", u.Topic, u.Text)
+	}
+	for _, note := range c.Ignored {
+		fmt.Fprintf(w, "\n%s.\n", note)
 	}
 	if c.Conversion != "" {
 		fmt.Fprintf(w, "\n%s\n", c.Conversion)

@@ -21,12 +21,13 @@ func TestANewFieldOfBufferedRowsNeedsAcceptNulls(t *testing.T) {
 	changed := r.buffering("new.yaml", "{tax: 1, fee: 3}", "{fees: sum(fee), taxes: sum(tax)}, order: arrival")
 	r.restart("v1", old, 10)
 
-	const flag = "--accept-nulls=count.order"
-	for _, against := range []string{"checkpoint", old} {
+	flag := offered(t, "--accept-nulls=count.order", "plan", changed, "--against", "checkpoint")
+	for against, flag := range map[string]string{"checkpoint": flag, old: "--accept-nulls=count.order@ID"} {
 		r.says("v1", []string{"plan", changed, "--against", against}, exitDecide, "the stored rows lack this field", flag)
 	}
 	r.says("v1", []string{"plan", changed, "--against", "checkpoint", flag}, exitFine, "the stored rows lack this field")
-	r.says("v1", []string{"plan", changed, "--against", "checkpoint", "--same-keys=count"}, exitDecide, flag)
+	r.says("v1", []string{"plan", changed, "--against", "checkpoint", planned(t, changed, "--same-keys=count")},
+		exitDecide, flag)
 	r.says("v1", []string{"plan", changed, "--against", old, flag}, exitUsage, "needs --against checkpoint")
 	r.says("v1", []string{"upgrade", changed, "--dry-run"}, exitDecide, flag)
 	r.says("v1", []string{"upgrade", changed, "--dry-run", flag}, exitFine)
@@ -34,7 +35,7 @@ func TestANewFieldOfBufferedRowsNeedsAcceptNulls(t *testing.T) {
 	r.says("v1", []string{"run", changed}, exitDecide, "tax in count.order", flag)
 
 	r.produce(10)
-	r.start("run", changed, "--accept-nulls=count")
+	r.start("run", changed, planned(t, changed, "--accept-nulls=count"))
 	r.kafka.Until("an old and a new row of each key", func(context.Context) error {
 		var all string
 		for _, result := range r.kafka.ReadCommitted(r.job + "-counts") {
@@ -64,7 +65,11 @@ func TestDropStateGivesUpWhatCouldStopTheStart(t *testing.T) {
 	r.restart("v1", r.buffering("old.yaml", `{fee: '"x"'}`, "{most: max(string(fee)), n: count()}"), 10)
 	check := func(file string, status int, text string, flags ...string) {
 		t.Helper()
-		r.says("v1", append([]string{"upgrade", file, "--dry-run"}, flags...), status, text)
+		args := []string{"upgrade", file, "--dry-run"}
+		for _, flag := range flags {
+			args = append(args, planned(t, file, flag))
+		}
+		r.says("v1", args, status, text)
 	}
 	const drop, kept, lost = "--drop-state=count", "count.order migrated", "count.order incompatible"
 	retyped := r.buffering("retyped.yaml", "{fee: decimal(1)}", "{most: max(string(fee)), n: count()}")

@@ -38,9 +38,9 @@ func TestAPlanHasOneLineForEachViewThatChanges(t *testing.T) {
 		{nil, "", "All views and tables are kept"},
 		{[]string{"SUM(total)", "MAX(total)"}, "tiers computed", "the JOIN c of tiers"},
 		{[]string{"MAX(amount)", "MAX(amount) + 1"}, "shops computed", "The other views"},
-		{[]string{"MAX(amount)", "MAX(amount) + MIN(amount)"}, "shops migrated", "--accept-nulls=shops "},
-		{[]string{"MAX(amount)", "MIN(amount)"}, "shops dropped", "--drop-state=shops "},
-		{[]string{"INSERT INTO shops", "-- "}, "shops dropped", "--drop-state=shops "},
+		{[]string{"MAX(amount)", "MAX(amount) + MIN(amount)"}, "shops migrated", "--accept-nulls=shops@ID "},
+		{[]string{"MAX(amount)", "MIN(amount)"}, "shops dropped", "--drop-state=shops@ID "},
+		{[]string{"INSERT INTO shops", "-- "}, "shops dropped", "--drop-state=shops@ID "},
 		{
 			[]string{"SELECT customer,", "SELECT shop AS customer,", "GROUP BY customer", "GROUP BY shop"},
 			"totals incompatible, tiers computed", "would be refused",

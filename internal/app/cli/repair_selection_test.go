@@ -130,7 +130,8 @@ func TestARebuildRemembersAFormerTopic(t *testing.T) {
 	r.refuses([]string{"rebuild", moved}, "will lose the records of topic buys", "lost-history:a")
 	r.crash()
 	r.deployed = time.Now()
-	r.crash, _ = r.background("processing", "run", moved, "--take-over", "--accept-loss=buys")
+	flag := offered(t, "--accept-loss=buys", "plan", moved, "--against", "checkpoint")
+	r.crash, _ = r.background("processing", "run", moved, "--take-over", flag)
 	for day := 2; day <= 4; day++ {
 		r.buy(day, 1, 1)
 	}

@@ -202,9 +202,10 @@ func TestARollbackKeepsTheRowsOfLostInput(t *testing.T) {
 	good := r.deployWrongSums()
 	r.deleteRecords(r.job+"-in", 0, 5)
 
-	finish := r.roll("rollback", good, "--yes", "--accept-loss=events")
+	flag := offered(t, "--accept-loss=events", "rollback", good, "--yes")
+	finish := r.roll("rollback", good, "--yes", flag)
 	r.crash()
-	r.background("processing", "run", good, "--take-over", "--accept-loss=events")
+	r.background("processing", "run", good, "--take-over", flag)
 	finish()
 	r.says("v1", []string{"rollback", good}, exitFine, "3 keys have no result")
 	r.awaitTotals("quiet=80 busy=11 right=11 old=10 wrong=70")

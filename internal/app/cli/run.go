@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -16,11 +14,9 @@ import (
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/app/dlq"
-	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/internal/tool/certs"
 	"github.com/weirstream/weir/sidecar"
-	"github.com/weirstream/weir/topology"
 )
 
 // This file is weir run, which runs one instance of a job with its HTTP server. Package sidecar is
@@ -47,7 +43,7 @@ run and a job with at_least_once keep them in /var/lib/weir/checkpoints. Without
 	takeOver := cmd.Flags().Bool("take-over", false,
 		"skip the check for another active instance of the job; that instance is fenced and exits")
 	acceptLoss := cmd.Flags().StringSlice("accept-loss", nil,
-		"continue although the job reported data loss in these sources or topics")
+		"continue after the loss of data that a refusal has named as NAME@ID")
 	state, until := stateFlags(cmd), untilFlag(cmd)
 	settingFlags(cmd.Flags())
 	requireSecrets(cmd)
@@ -61,9 +57,10 @@ run and a job with at_least_once keep them in /var/lib/weir/checkpoints. Without
 			return err
 		}
 		settings.TakeOver, settings.AcceptLoss = *takeOver, *acceptLoss
-		if err := errors.Join(knownLosses(c, *acceptLoss), state(&settings), until(&settings, c.ScriptBound())); err != nil {
+		if err := errors.Join(state(&settings), until(&settings, c.ScriptBound())); err != nil {
 			return err
 		}
+		warnOfBareConsents(&settings)
 		defer c.CloseSchemas()
 		if err := awaitSchemas(cmd.Context(), c, &settings); errors.Is(err, errStopped) {
 			return unfinished(&settings)
@@ -74,30 +71,6 @@ run and a job with at_least_once keep them in /var/lib/weir/checkpoints. Without
 		return withRebuildCommand(withTailCommand(err, cmd, file, c), cmd, file)
 	}
 	return cmd
-}
-
-// knownLosses checks the values of --accept-loss. Each must name a source, SOURCE/TOPIC, an output
-// topic, or the ledger topic, or be one of the words in_flight and checkpoints.
-func knownLosses(c *config.Config, names []string) error {
-	// A name also counts as an output topic if the topic_pattern of a sink matches it.
-	known := c.Graph.Outputs(names)
-	known = append(known, c.LedgerTopic())
-	for _, s := range c.Spec.Sources {
-		known = append(known, s.Name)
-	}
-	for _, n := range names {
-		source, topic := subscription.Split(n)
-		// ofPattern is true for SOURCE/TOPIC with a topic that the source reads.
-		ofPattern := slices.ContainsFunc(c.Graph.Sources, func(s topology.SourceNode) bool {
-			return s.Name == source && s.Reads(topic)
-		})
-		if !ofPattern && !slices.Contains(known, n) && n != sidecar.InFlight && n != sidecar.Checkpoints {
-			return usageError{fmt.Errorf("--accept-loss %s: the pipeline has no such source or output topic, "+
-				"expected one of %s; --drop-state is for operators", n,
-				strings.Join(known, ", "))}
-		}
-	}
-	return nil
 }
 
 // newLogger writes lines of the configured form.

@@ -29,10 +29,10 @@ func stateFlags(cmd *cobra.Command) func(*sidecar.Settings) error {
 			"they are written again; also "+envref.Replay)
 	spread := f.Bool("spread-keys", false,
 		"with --from-savepoint, write to all partitions of grown output topics: keys move to other partitions")
-	drop := f.StringSlice("drop-state", nil, "operators or views whose state may be dropped if the job cannot use it")
-	same := f.StringSlice("same-keys", nil, "operators whose new key expression yields the same keys as the one before")
+	drop := f.StringSlice("drop-state", nil, "operators or views, as NAME@ID, whose state one edit may drop")
+	same := f.StringSlice("same-keys", nil, "operators, as NAME@ID, whose edited key expression yields the same keys")
 	nulls := f.StringSlice("accept-nulls", nil,
-		"operators whose stored rows may have null in a new field that the pipeline reads")
+		"operators, as NAME@ID, whose stored rows may have null in a field that one edit reads")
 	seeks := f.StringArray("seek", nil,
 		"keep the state, and skip a record or move a source: SOURCE=skip:PARTITION:OFFSET, SOURCE=time:RFC3339 or "+
 			"SOURCE=group:NAME. Each value applies once, so the flag may stay")

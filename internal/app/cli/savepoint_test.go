@@ -65,13 +65,13 @@ func TestPlanAgainstSaysWhatIsLost(t *testing.T) {
 		}
 	}
 	if status != exitDecide ||
-		!strings.Contains(errOut, "weir run "+file+" --from-savepoint=v1 --drop-state=count would continue anyway") {
+		!strings.Contains(errOut, "weir run "+file+" --from-savepoint=v1 --drop-state=count@") {
 		t.Errorf("status %d: %s", status, errOut)
 	}
 	r.file("  in: {topic", "  other: {topic", "from: in,", "from: other,")
 	status, _, errOut = weir(t, "plan", file, "--against=savepoint:v1")
 	if status != exitDecide || !strings.Contains(errOut, "under the name in") ||
-		!strings.Contains(errOut, "--accept-loss=other would continue anyway") {
+		!strings.Contains(errOut, "--accept-loss=other@") {
 		t.Errorf("with a renamed source: status %d: %s", status, errOut)
 	}
 	r.file("count: count()", "seen: sum(1)")
@@ -121,7 +121,8 @@ func TestBackToASavepoint(t *testing.T) {
 		t.Fatal(errOut)
 	}
 	r.file("count: count()", "seen: sum(1)")
-	r.goesOn([]string{"run", file, "--from-savepoint=v1", "--drop-state=count"})
+	flag := offered(t, "--drop-state=count", "plan", file, "--against=savepoint:v1")
+	r.goesOn([]string{"run", file, "--from-savepoint=v1", flag})
 
 	r.file()
 	r.start("run", file, "--from-savepoint=v1", "--replay=1")
@@ -139,8 +140,8 @@ func TestBackToASavepoint(t *testing.T) {
 	}
 	r.file("count: count()", "other: sum(1)")
 	r.start("run", file, "--from-savepoint=v1")
-	if command := r.decides("To go back to the savepoint, add --replay="); command[len(command)-1] !=
-		"--drop-state=count" {
+	if command := r.decides("To go back to the savepoint, add --replay="); !strings.HasPrefix(
+		command[len(command)-1], "--drop-state=count@") {
 		t.Errorf("a pipeline that does not fit the savepoint either: %v", command)
 	}
 }

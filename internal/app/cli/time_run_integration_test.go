@@ -57,7 +57,7 @@ func TestASourceThatBecomesATableNeedsDropState(t *testing.T) {
 		!strings.Contains(r.logged(), "would lack the earlier rows") {
 		t.Fatalf("the job ended with %d\n%s", status, r.logged())
 	}
-	r.start("run", file, "--drop-state=in")
+	r.start("run", file, planned(t, file, "--drop-state=in"))
 	r.produce(10)
 	r.awaitCopies()
 	shows(t, `"operator":"in.rows","key":"k3","value":"13"`, "state", "get", file, "in", "k3")

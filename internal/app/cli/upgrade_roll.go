@@ -39,7 +39,7 @@ type rollCommand struct {
 
 	// The remaining fields are flags; see addFlags.
 	addresses []string
-	consent   consent
+	consent   consentFlags
 	timeout   time.Duration
 	dryRun    bool
 	output    *string
@@ -131,7 +131,7 @@ func (r *rollCommand) loadJob(ctx context.Context, args []string) (err error) {
 	if r.conf, r.file, err = loadNamed(r.cmd, args); err != nil {
 		return err
 	}
-	if err := errors.Join(knownLosses(r.conf, r.consent.acceptLoss), loadSchemas(ctx, r.conf)); err != nil {
+	if err := loadSchemas(ctx, r.conf); err != nil {
 		return err
 	}
 	s := &r.job.Settings

@@ -137,9 +137,9 @@ func TestUpgradeAndRollbackOfOneInstance(t *testing.T) {
 	r.restart("v1", before, 100)
 	says("rollback OLD", exitDecide, "has no recorded upgrade")
 	says("upgrade OLD -- echo rolled", exitFine, "already runs", "rolled")
-	says("upgrade BAD -- echo hunter2", exitDecide, "nothing is changed",
-		"the same command with --drop-state=count before the --")
-	says("upgrade BAD --drop-state=count --dry-run", exitFine, "dry run")
+	drop := planned(t, bad, "--drop-state=count")
+	says("upgrade BAD -- echo hunter2", exitDecide, "nothing is changed", "the same command with "+drop+" before the --")
+	says("upgrade BAD "+drop+" --dry-run", exitFine, "dry run")
 	says("upgrade NEW helm upgrade", exitUsage, "put -- before")
 	says("upgrade NEW -- no-such-program", exitUsage, "cannot be started")
 	r.says("v1", []string{"savepoint", "list", before}, exitFine, "has no savepoint")

@@ -170,7 +170,7 @@ func envOf(s *settings.Settings, catalog *checkpoint.Catalog, sink *topology.Sin
 	newFiles := func(t *files.Target) destination.Destination {
 		return filesink.New(filesink.Options{
 			Target: t, S3: s.S3, Cloud: s.Cloud, NewScratch: scratch, Logger: logger,
-			Notes: catalog.Notes("files"), AcceptLoss: settings.AcceptsLoss(s, sink.Topic),
+			Notes: catalog.Notes("files"), AcceptLoss: s.AcceptLoss,
 			Periods: layouts.Of(catalog).Periods,
 		})
 	}

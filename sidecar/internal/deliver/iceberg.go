@@ -23,7 +23,7 @@ func newIceberg(
 ) destination.Destination {
 	o := icesink.Options{
 		Target: t, Topic: topic, Access: storage.Access{S3: s.S3, Cloud: s.Cloud}, Logger: logger,
-		AcceptLoss: settings.AcceptsLoss(s, topic),
+		AcceptLoss: s.AcceptLoss,
 		NewScratch: func() (icesink.Scratch, error) { return statedir.NewScratch(s) },
 	}
 	if catalog != nil {

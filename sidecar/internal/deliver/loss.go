@@ -115,14 +115,14 @@ func (l *losses) add(loss string, accepted bool) bool {
 	return true
 }
 
-// describe returns the loss for the status, or "".
-func (l *losses) describe(topic string) string {
+// describe returns the loss for the status, or "". flag is the option that accepts it.
+func (l *losses) describe(flag string) string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.history.Loss == "" {
 		return l.accepted
 	}
-	return l.history.Loss + "; a start with --accept-loss=" + topic + " ends this warning"
+	return l.history.Loss + "; a start with " + flag + " ends this warning"
 }
 
 // resumeAt continues at the cursor that a destination has returned. first is the position of the
@@ -149,7 +149,7 @@ func (p *partition) resumeAt(cursor, first record.Position, end int64) {
 // destination needs all keys and the loss is not accepted. Otherwise the loss is only reported.
 func (p *partition) beginFill(start, end int64) {
 	r := p.reader
-	accepted := p.losses.forget(start, r.acceptsLoss())
+	accepted := p.losses.forget(start, start > 0 && p.mayLose(start-1))
 	if r.Keyed {
 		p.losses.setFill(time.Now(), end)
 	}
@@ -163,7 +163,7 @@ func (p *partition) beginFill(start, end int64) {
 		return
 	}
 	r.haltPartition(p.number, fmt.Errorf("%s; the table would lack the keys that have not changed since; "+
-		"restore a backup, or restart with --accept-loss=%s and set cleanup.policy=compact", loss, r.sink.Topic))
+		"restore a backup, or restart with %s and set cleanup.policy=compact", loss, p.granted().next))
 }
 
 // noteCompacted is called when the consumer finds that compaction has removed records, at offset or
@@ -180,7 +180,7 @@ func (p *partition) noteCompacted(offset int64) {
 	default:
 		return
 	}
-	p.reportLoss(loss, p.reader.acceptsLoss())
+	p.reportLoss(loss, p.mayLose(offset))
 }
 
 // checkMovedKeys reports a loss if an old value in records has a key that belongs to another
@@ -200,7 +200,7 @@ func (p *partition) checkMovedKeys(records []record.Record) {
 		if known && home != p.number && old.Value != nil {
 			p.reportLoss(fmt.Sprintf("the key at offset %d has moved to partition %d, where its delete may have "+
 				"expired, so deleted rows may be back; restore a backup, or delete those rows", old.Offset, home),
-				r.acceptsLoss())
+				p.mayLose(old.Offset))
 			return
 		}
 	}
@@ -222,7 +222,7 @@ func (r *reader) lossWarnings() (warnings []string) {
 
 	var lacking []string
 	for _, p := range r.partitions {
-		if loss := p.losses.describe(r.sink.Topic); loss != "" {
+		if loss := p.losses.describe(p.granted().next); loss != "" {
 			lacking = append(lacking, fmt.Sprintf("sink %s: %s may lack records of %s-%d: %v",
 				r.sink.Name, r.Key, r.sink.Topic, p.number, loss))
 		}

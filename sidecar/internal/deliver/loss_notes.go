@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/sidecar/internal/instance/mutablenotes"
-	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 )
 
 // The warning that a destination lacks records must outlast a restart. This file stores what
@@ -72,13 +71,11 @@ func (r *reader) loadHistories(ctx context.Context) error {
 
 	for _, p := range r.partitions {
 		p.savedHistory = stored[p.number]
-		p.losses.restore(p.savedHistory, r.acceptsLoss())
+		p.losses.restore(p.savedHistory, p.granted().isNew)
 	}
 	r.historiesLoaded = true
 	return nil
 }
-
-func (r *reader) acceptsLoss() bool { return settings.AcceptsLoss(r.settings, r.sink.Topic) }
 
 // saveHistory stores a changed history. It must precede each write: once the write has moved the
 // cursor past the missing records, a later attempt could learn of the loss only from this note.

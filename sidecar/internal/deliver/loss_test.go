@@ -18,6 +18,7 @@ import (
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/tests/consenttest"
 	"github.com/weirstream/weir/tests/kafkatest"
 )
 
@@ -78,14 +79,14 @@ func newLossJob(t *testing.T, f *kafkatest.FakeCluster) *lossJob {
 }
 
 // wantReport runs the first attempt of a new job.
-func wantReport(t *testing.T, f *kafkatest.FakeCluster, to target, want string, acceptLoss ...string) {
+func wantReport(t *testing.T, f *kafkatest.FakeCluster, to target, want string, acceptLoss ...string) string {
 	t.Helper()
-	newLossJob(t, f).wantReport(to, want, acceptLoss...)
+	return newLossJob(t, f).wantReport(to, want, acceptLoss...)
 }
 
 // wantReport reads the topic out until it ends or halts. want is a part of the warnings and errors,
-// or "" if there must be none.
-func (j *lossJob) wantReport(to target, want string, acceptLoss ...string) {
+// or "" if there must be none. It returns them all.
+func (j *lossJob) wantReport(to target, want string, acceptLoss ...string) string {
 	t, f := j.t, j.kafka
 	t.Helper()
 	c, err := config.Parse("p.yaml", []byte(`{version: 1, job: j, sources: {in: {topic: in, format: json}},
@@ -123,6 +124,13 @@ func (j *lossJob) wantReport(to target, want string, acceptLoss ...string) {
 	if incomplete := status.Deliveries[0].Incomplete; incomplete != strings.Contains(got, "may lack records") {
 		t.Errorf("Incomplete is %t beside the report %q", incomplete, got)
 	}
+	return got
+}
+
+// offered returns the value of --accept-loss in a report.
+func offered(t *testing.T, report string) string {
+	t.Helper()
+	return consenttest.Values(t, report, "--accept-loss=out")[0]
 }
 
 // topicWith creates the topic out. Each letter is a key, and a capital one is its tombstone. Spaces
@@ -153,8 +161,8 @@ func TestAFillFromATopicWithoutItsBeginning(t *testing.T) {
 		t.Fatal(err)
 	}
 	const warning = "may lack records of out-0: the destination starts at offset 2"
-	wantReport(t, f, upsertingAt(0), "restart with --accept-loss=out")
-	wantReport(t, f, upsertingAt(0), warning, "out")
+	flag := offered(t, wantReport(t, f, upsertingAt(0), "restart with"))
+	wantReport(t, f, upsertingAt(0), warning, flag)
 	wantReport(t, f, appendingAt(0), warning)
 	wantReport(t, f, upsertingAt(2), "")
 }
@@ -198,8 +206,8 @@ func TestALossIsReportedUntilItIsAcceptedOrRepaired(t *testing.T) {
 	j := newLossJob(t, f)
 
 	j.wantReport(upsertingAt(2), "deleted rows may remain")
-	j.wantReport(upsertingAt(4), "--accept-loss=out ends this warning")
-	j.wantReport(upsertingAt(4), "", "out")
+	flag := offered(t, j.wantReport(upsertingAt(4), "ends this warning"))
+	j.wantReport(upsertingAt(4), "", flag)
 	j.wantReport(upsertingAt(4), "")
 
 	j.wantReport(upsertingAt(2), "deleted rows may remain")
@@ -232,8 +240,8 @@ func TestAnAcceptedStartDoesNotHaltAgain(t *testing.T) {
 		if err := f.DeleteRecords("out", 0, start); err != nil {
 			t.Fatal(err)
 		}
-		j.wantReport(upsertingAt(0), "restart with --accept-loss=out")
-		j.wantReport(upsertingAt(0), "may lack records", "out")
+		flag := offered(t, j.wantReport(upsertingAt(0), "restart with"))
+		j.wantReport(upsertingAt(0), "may lack records", flag)
 		j.wantReport(upsertingAt(0), "may lack records")
 	}
 }
@@ -292,5 +300,43 @@ func TestALossNoteOfVersion1(t *testing.T) {
 	}
 	if text, err := json.Marshal(want); err != nil || string(text)+"\n" != string(golden) {
 		t.Errorf("wrote %s: %v", text, err)
+	}
+}
+
+func TestAConsentCoversOneGapOfADestination(t *testing.T) {
+	t.Parallel()
+	f := topicWith(t, "a b c d e", 0)
+	j := newLossJob(t, f)
+	deleteUpTo := func(offset int64) {
+		if err := f.DeleteRecords("out", 0, offset); err != nil {
+			t.Fatal(err)
+		}
+	}
+	const gap = "were deleted before they were delivered"
+	deleteUpTo(2)
+	flag := offered(t, j.wantReport(appendingAt(1), gap))
+	j.wantReport(appendingAt(1), gap, "out")
+
+	// Retention goes on, and the job crashes before the destination has stored its cursor.
+	for _, offset := range []int64{3, 4} {
+		deleteUpTo(offset)
+		j.wantReport(appendingAt(1), "", flag)
+	}
+
+	f.Produce("out", kafkatest.Record{Value: []byte("{}")}, kafkatest.Record{Value: []byte("{}")})
+	deleteUpTo(6)
+	next := offered(t, j.wantReport(appendingAt(5), gap, flag))
+	j.wantReport(appendingAt(5), "", flag, next)
+}
+
+func TestTheStoredFormOfAConsent(t *testing.T) {
+	golden, err := os.ReadFile("testdata/consent-1.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var got consentNote
+	want := consentNote{1, "postgres", record.TopicID{1}, "out", 2, 3, 40}
+	if err := json.Unmarshal(golden, &got); err != nil || got != want {
+		t.Errorf("got %+v and %v", got, err)
 	}
 }

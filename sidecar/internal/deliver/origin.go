@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/contracts/consent"
 	"github.com/weirstream/weir/internal/remote/destination"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 )
@@ -21,7 +22,13 @@ func (r *reader) tellOrigin(ctx context.Context, cluster *kafka.Cluster) error {
 	defer cancel()
 
 	s := r.settings
-	origin := destination.Origin{Cluster: cluster.ID(), AcceptsLoss: settings.AcceptsLoss(s, r.sink.Topic)}
+	topic, err := cluster.Topic(ctx, r.sink.Topic)
+	if err != nil {
+		return err
+	}
+	origin := destination.Origin{
+		Cluster: cluster.ID(), AcceptsLoss: settings.AcceptsLoss(s, consent.Replaced(r.sink.Topic, topic.ID)),
+	}
 	if s.ExactlyOnce() {
 		ledger, err := cluster.Topic(ctx, s.Ledger)
 		if err != nil {

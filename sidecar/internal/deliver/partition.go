@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/weirstream/weir/consumer"
@@ -30,6 +31,7 @@ type partition struct {
 	// records.
 	fetched chan struct{}
 	losses  losses
+	grant   atomic.Pointer[grant]
 	// halted is true once the partition is out of delivery for the rest of the attempt. It belongs
 	// to the goroutine of the reader.
 	halted bool

@@ -96,6 +96,11 @@ func (r *reader) active() []*partition {
 	return slices.DeleteFunc(slices.Clone(r.partitions), func(p *partition) bool { return p.halted })
 }
 
+// partition returns the partition with a number, which must belong to r.
+func (r *reader) partition(number int32) *partition {
+	return r.partitions[slices.IndexFunc(r.partitions, func(p *partition) bool { return p.number == number })]
+}
+
 func (r *reader) add(cursor record.Position) *partition {
 	p := newPartition(r, cursor)
 	r.partitions = append(r.partitions, p)
@@ -162,6 +167,9 @@ func (r *reader) read(ctx, calls context.Context) error {
 		return unreadable(err)
 	}
 	defer cluster.Close()
+	if err := r.loadConsents(ctx, cluster); err != nil {
+		return err
+	}
 	if err := r.loadHistories(ctx); err != nil {
 		return err
 	}
@@ -179,6 +187,11 @@ func (r *reader) consume(ctx, calls context.Context, cluster *kafka.Cluster) err
 	defer cancel()
 	active := r.active()
 	c, err := consumer.New(starting, cluster, r.consumerOptions(active))
+	if recreated, ok := errors.AsType[*consumer.RecreatedError](err); ok {
+		ofTopic := *recreated
+		ofTopic.Source = r.sink.Topic
+		return fmt.Errorf("%w; restart with --accept-loss=%s to deliver the new topic", unreadable(err), ofTopic.Loss())
+	}
 	if err != nil {
 		return unreadable(err)
 	}
@@ -216,7 +229,7 @@ func (r *reader) consumerOptions(active []*partition) consumer.Options {
 	}
 	return consumer.Options{
 		Sources: []consumer.Source{
-			{Name: r.sink.Name, Topic: r.sink.Topic, AcceptLoss: settings.AcceptsLoss(s, r.sink.Topic)},
+			{Name: r.sink.Name, Topic: r.sink.Topic, AcceptLoss: r.acceptsGap},
 		},
 		Positions: cursors, Subtasks: len(active), Wake: func(lane int) { signal(active[lane].fetched) },
 		Compacted:   func(lane int, offset int64) { active[lane].noteCompacted(offset) },
@@ -250,12 +263,9 @@ func (r *reader) halt(err error) bool {
 }
 
 func (r *reader) haltPartition(number int32, err error) {
-	for _, p := range r.partitions {
-		if p.number == number {
-			p.halted = true
-			p.block(err, "")
-		}
-	}
+	p := r.partition(number)
+	p.halted = true
+	p.block(err, "")
 	r.logger.Error(r.Key+" has halted in a partition", "topic", r.sink.Topic, "partition", number, "error", err)
 }
 
@@ -265,7 +275,7 @@ func (r *reader) explainGap(gap *consumer.GapError) error {
 	if gap.Wanted >= gap.First {
 		what = fmt.Sprintf("the log was truncated to offset %d, below the cursor %d", gap.End, gap.Wanted)
 	}
-	return fmt.Errorf("%s; restart with --accept-loss=%s to continue after the gap", what, r.sink.Topic)
+	return fmt.Errorf("%s; restart with %s to continue after the gap", what, r.partition(gap.Partition).granted().next)
 }
 
 // measureLag updates the end offsets while a partition is behind or blocked, until ctx ends. Fetch

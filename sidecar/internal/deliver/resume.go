@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/contracts/consent"
 	"github.com/weirstream/weir/internal/remote/destination"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
@@ -52,7 +53,7 @@ func (r *reader) resume(ctx context.Context, cluster *kafka.Cluster) error {
 		case !first.TopicID.Replaces(cursor.TopicID):
 			cursor.TopicID = first.TopicID // the cursor may be from before the brokers reported IDs
 			p.resumeAt(cursor, first, ends[p.number])
-		case settings.AcceptsLoss(r.settings, first.Topic):
+		case settings.AcceptsLoss(r.settings, consent.Replaced(first.Topic, first.TopicID)):
 			r.logger.Warn("discarding the stored offset of a recreated topic because of --accept-loss",
 				"topic", first.Topic, "partition", p.number)
 			p.resumeAt(first, first, ends[p.number])
@@ -61,7 +62,7 @@ func (r *reader) resume(ctx context.Context, cluster *kafka.Cluster) error {
 				fmt.Errorf("the topic was recreated: the stored offset %d belongs to topic ID %s, not %s; "+
 					"restart with --accept-loss=%s to write the new topic from its beginning, "+
 					"unless a job on another Kafka cluster writes to this destination",
-					cursor.Offset, cursor.TopicID, first.TopicID, first.Topic))
+					cursor.Offset, cursor.TopicID, first.TopicID, consent.Replaced(first.Topic, first.TopicID)))
 		}
 	}
 	return nil

@@ -279,7 +279,7 @@ func TestARenamedSourceIsDamage(t *testing.T) {
 		u.stop()
 		u.edit("CREATE TABLE orders", "CREATE TABLE sales")
 		u.edit("FROM orders", "FROM sales")
-		u.job = u.start(runJob + " --accept-loss=sales")
+		u.job = u.start(u.refused(runJob).says("--accept-loss=sales@").override())
 		u.awaitStatus(isDamaged).says("source sales reads topic orders without the offsets that it had as orders")
 	})
 }
@@ -312,7 +312,14 @@ func TestDamageOutlivesEachCoordinator(t *testing.T) {
 		u.send(`{"customer":"ann","amount":500}`)
 		u.trim()
 		for n := range all {
-			all[n] = u.start(on(n, runJob) + " --accept-loss=orders")
+			all[n] = u.start(on(n, runJob))
+		}
+		flag := u.ends(all[0], statusDecide).offered("--accept-loss=orders")
+		for n := 1; n < len(all); n++ {
+			u.ends(all[n], statusDecide).says(flag)
+		}
+		for n := range all {
+			all[n] = u.start(on(n, runJob) + " " + flag)
 		}
 		u.awaitStatus(isDamaged)
 		u.finish()

@@ -93,8 +93,8 @@ func TestDroppedStateEndsMergingOnlyForItsTopic(t *testing.T) {
 		u.begin()
 		u.awaitUnmerged(nil)
 
-		u.refusedEdit("GROUP BY amount, customer", "GROUP BY amount, amount + 1, customer")
-		const flags = " --drop-state=numbers --drop-state=counts"
+		id := u.refusedEdit("GROUP BY amount, customer", "GROUP BY amount, amount + 1, customer").find(`=\S+(@\w+)`)
+		flags := " --drop-state=numbers" + id + " --drop-state=counts" + id
 		u.run("weir plan job.sql --against checkpoint" + flags).says("counts: an edit has dropped state")
 		u.job = u.start(runJob + flags)
 		u.awaitOwnCommit()

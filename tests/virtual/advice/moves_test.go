@@ -34,10 +34,10 @@ func TestAMoveToAnotherCluster(t *testing.T) {
 			u.kafka = target
 
 			u.run(ours(entry.code("weir topics create")))
-			u.job = u.start(ours(run))
+			u.job = u.start(u.refused(ours(run)).says("--seek=orders=group:shop", "--accept-loss=shop-weir-ledger@").override())
 			u.finish()
 
-			entry.says("After the first checkpoint, remove `--accept-loss`, and set the new brokers")
+			entry.says("After the first checkpoint, set the new brokers")
 			u.set("kafka.brokers", target.Brokers()[0])
 			u.restart()
 			u.finishHealthy()

@@ -215,10 +215,10 @@ func TestInputThatRetentionHasDeleted(t *testing.T) {
 		u.send(`{"customer":"ann","amount":500}`)
 		u.trim()
 		u.order("ann", 1)
-		u.job = u.start(u.refused(runJob).says(entry.code("--accept-loss")).override())
+		entry.says("--accept-loss=orders@")
+		u.job = u.start(u.refused(runJob).says("--accept-loss=orders@").override())
 		u.finish()
 
-		entry.says("Remove the flag after the next checkpoint")
 		u.restart()
 		u.acknowledge()
 		u.finishHealthy()

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/weirstream/weir/tests/consenttest"
 	"github.com/weirstream/weir/tests/virtual/process"
 )
 
@@ -99,7 +100,9 @@ func (l *life) move(o operation) {
 		l.broker.CreateExactTopic(next.ordersTopic, partitions)
 		l.services.ordersTopic = next.ordersTopic
 		l.services.orderInEachPartition()
-		l.deploy(o, next, "--accept-loss=orders")
+		plan := l.job.command(next, "plan", "--against=checkpoint")
+		plan.Wait()
+		l.deploy(o, next, consenttest.Flag(l.t, plan.Stderr.String(), "--accept-loss=orders"))
 	})
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/contracts/consent"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/tests/virtual/process"
@@ -34,8 +35,15 @@ CREATE TABLE latest (visitor INT PRIMARY KEY NOT ENFORCED, n INT)
   WITH ('connector' = 'upsert-kafka', 'topic' = 'latest', 'key.format' = 'json', 'value.format' = 'json');
 INSERT INTO latest SELECT visitor, n FROM clicks;`
 
-// acceptLoss is the flag that a job asks for after those topics were recreated.
-const acceptLoss = "--accept-loss=sums,large"
+// acceptRecreated returns the flag that a job asks for after topics were recreated. The sources of
+// the scripts have the names of their topics.
+func (l *life) acceptRecreated(topics ...string) string {
+	var values []string
+	for _, topic := range topics {
+		values = append(values, consent.Replaced(topic, l.broker.TopicInfo(topic).TopicID))
+	}
+	return "--accept-loss=" + strings.Join(values, ",")
+}
 
 // clicksJob is one instance with clicksScript. Its life has no reference.
 type clicksJob struct {
@@ -154,7 +162,7 @@ func TestAViewOnARecreatedTopicGetsItsRowsFromTheState(t *testing.T) {
 		j.stop()
 		j.recreate("sums", "large")
 		j.click(3, 40)
-		j.start(100, 100, acceptLoss)
+		j.start(100, 100, j.acceptRecreated("sums", "large"))
 		j.awaitRows("sums", map[int]int{1: 10, 2: 20, 3: 70})
 		j.awaitRows("large", map[int]int{2: 20, 3: 40})
 		j.awaitVerdict(watchInterval, admin.VerdictHealthy)
@@ -162,7 +170,7 @@ func TestAViewOnARecreatedTopicGetsItsRowsFromTheState(t *testing.T) {
 
 		written := len(j.broker.ReadCommitted("sums"))
 		j.click(1, 1)
-		j.start(100, 100, acceptLoss)
+		j.start(100, 100, j.acceptRecreated("sums", "large"))
 		j.awaitRows("sums", map[int]int{1: 11, 2: 20, 3: 70})
 		if got := len(j.broker.ReadCommitted("sums")) - written; got != 1 {
 			j.t.Errorf("the next start has written %d records for one click", got)
@@ -174,7 +182,7 @@ func TestRowsThatTheStateLacksAreAFindingUntilARebuild(t *testing.T) {
 	withClicks(t, func(j *clicksJob) {
 		j.stop()
 		j.recreate("latest")
-		j.start(100, 100, "--accept-loss=latest")
+		j.start(100, 100, j.acceptRecreated("latest"))
 		j.rebuildAsAdvised("latest", "--accept=timing")
 		j.awaitRows("latest", map[int]int{1: 10, 2: 20, 3: 30})
 	})
@@ -191,7 +199,7 @@ func TestATopicThatIsRecreatedDuringAReplayGetsItsRows(t *testing.T) {
 		j.job.kill(j.instance)
 
 		j.recreate("sums", "large")
-		j.start(25, 100, acceptLoss)
+		j.start(25, 100, j.acceptRecreated("sums", "large"))
 		j.awaitText(j.instance.running, "topic large was recreated, and lacks rows until the repair has ended")
 		release()
 		j.decode(command, new(any))
@@ -224,7 +232,7 @@ func TestATopicThatIsRecreatedBeforeARollbackGetsItsRows(t *testing.T) {
 				j.deployWrongLimits(c.large)
 				j.recreate("sums", "large")
 				command := j.repair("rollback", "Start the roll", 100, 100, c.flags...)
-				j.start(100, 100, acceptLoss)
+				j.start(100, 100, j.acceptRecreated("sums", "large"))
 				j.decode(command, new(any))
 				j.awaitRows("sums", map[int]int{1: 10, 2: 20, 3: 31})
 				j.awaitRows("large", map[int]int{2: 20, 3: 30})
@@ -239,7 +247,7 @@ func TestARollbackWithoutAnyTopicToCorrectFillsThemToo(t *testing.T) {
 		j.deployWrongLimits(1000)
 		j.recreate("sums", "large", "latest")
 		command := j.repair("rollback", "Start the roll", 100, 100, "--also=latest", "--accept=timing")
-		j.start(100, 100, acceptLoss+",latest")
+		j.start(100, 100, j.acceptRecreated("sums", "large", "latest"))
 		j.decode(command, new(any))
 		j.awaitRows("sums", map[int]int{1: 10, 2: 20, 3: 31})
 		j.rebuildAsAdvised("latest", "--accept=timing")
@@ -252,12 +260,12 @@ func TestWrongRowsInARecreatedTopicAreAFindingUntilARebuild(t *testing.T) {
 	withClicks(t, func(j *clicksJob) {
 		j.deployWrongLimits(100)
 		j.recreate("sums")
-		j.start(1000, 100, acceptLoss)
+		j.start(1000, 100, j.acceptRecreated("sums"))
 		j.awaitRows("sums", map[int]int{1: 10, 2: 20, 3: 31, 4: 500})
 
 		command := j.repair("rollback", "Start the roll", 100, 100)
 		j.stop()
-		j.start(100, 100, acceptLoss)
+		j.start(100, 100, j.acceptRecreated("sums", "large"))
 		j.decode(command, new(any))
 		j.rebuildAsAdvised("sums")
 		j.awaitRows("sums", map[int]int{1: 10, 2: 20, 3: 31})

@@ -149,7 +149,7 @@ func (j *stockJob) recreate() {
 	j.broker.Endpoint.DeleteTopic("stock")
 	j.broker.CreateExactTopic("stock", partitions)
 	j.broker.client.PurgeTopicsFromProducing("stock")
-	j.start("--accept-loss=stock")
+	j.start(j.acceptRecreated("stock"))
 }
 
 func TestARebuildAfterARecreatedTopicPrintsTheReload(t *testing.T) {

@@ -46,7 +46,7 @@ func (l *life) recreate(o operation) {
 	clear(l.services.inTopic)
 
 	l.services.takeSnapshot(o)
-	l.job.start(l.script, "--accept-loss="+customers)
+	l.job.start(l.script, l.acceptRecreated(customers))
 	l.settle()
 }
 

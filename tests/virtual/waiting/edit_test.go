@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/contracts/consent"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/virtual"
@@ -290,11 +291,12 @@ func TestOnlyWaitingRecordsThatKafkaHasDeletedAreLost(t *testing.T) {
 
 		must(t, j.kafka.DeleteRecords("asks", 0, 3))
 		j.edit(newSQL)
-		if e := j.wantRefusal("no longer has"); e.Records != 3 {
+		e := j.wantRefusal("no longer has")
+		if e.Records != 3 {
 			t.Errorf("%d records are reported, want 3", e.Records)
 		}
 
-		j.settings.AcceptLoss = []string{sidecar.InFlight}
+		j.settings.AcceptLoss = []string{e.Loss()}
 		j.function.limit.Store(noLimit)
 		j.start()
 		j.awaitRecords("answers", 7)
@@ -317,7 +319,7 @@ func TestWaitingRecordsAreNotReadFromARecreatedTopic(t *testing.T) {
 		j.kafka.Endpoint.DeleteTopic("asks")
 		j.kafka.CreateExactTopic("asks", partitions)
 		j.produce(4, false)
-		j.settings.AcceptLoss = []string{"asks"}
+		j.settings.AcceptLoss = []string{consent.Replaced("asks", j.kafka.TopicInfo("asks").TopicID)}
 		j.start()
 		j.await("the records of both topics", func(admin.Status) bool { return j.inFlight() == 8 })
 		j.stop()

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"strings"
 
+	"github.com/weirstream/weir/internal/contracts/consent"
 	"github.com/weirstream/weir/internal/remote/destination"
 )
 
@@ -43,6 +44,7 @@ func (s *Sink) identify(ctx context.Context, topic string) error {
 		return err
 	}
 	found, err := s.readID(ctx)
+	loss := consent.Value(topic, consent.ID("directory", noted))
 	switch {
 	case err != nil:
 		return err
@@ -53,10 +55,10 @@ func (s *Sink) identify(ctx context.Context, topic string) error {
 		return nil
 	// --accept-loss covers only the directory that this Sink finds first. A directory that is
 	// replaced while the sink runs is always an error.
-	case !s.AcceptLoss || s.id != "":
+	case !consent.Given(s.AcceptLoss, loss) || s.id != "":
 		return fmt.Errorf("%s is not the directory that the job has written to (%s is missing or differs); "+
 			"give all instances the same directory, or restart with --accept-loss=%s to write the topic again",
-			s.Target.Path, idName, topic)
+			s.Target.Path, idName, loss)
 	}
 	s.Logger.Warn("writing to a replaced directory because of --accept-loss", "path", s.Target.Path, "topic", topic)
 	if err := s.Notes.Remove(ctx, key); err != nil {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/remote/destination"
+	"github.com/weirstream/weir/tests/consenttest"
 )
 
 type testNotes map[string]string
@@ -27,6 +28,22 @@ func TestAnInstanceWithItsOwnDirectoryIsRefused(t *testing.T) {
 	}
 }
 
+func TestAConsentCoversOneReplacedDirectory(t *testing.T) {
+	r := newRig(t)
+	resumeElsewhere := func(accepted []string) error {
+		other := newSink(r.dir)
+		defer other.Close()
+		other.Notes, other.store, other.AcceptLoss = r.sink.Notes, dirStore{t.TempDir()}, accepted
+		_, err := other.Writer(0).(*writer).Resume(t.Context(), at(0), nil)
+		return err
+	}
+	accepted := consenttest.Values(t, resumeElsewhere(nil), "--accept-loss=")
+	must(t, resumeElsewhere(accepted))
+	if resumeElsewhere(accepted) == nil {
+		t.Error("the flag has accepted a second directory")
+	}
+}
+
 func (r *rig) wantMoved() {
 	r.t.Helper()
 	if _, err := r.Flush(r.t.Context()); !errors.Is(err, destination.ErrMoved) {
@@ -43,7 +60,10 @@ func (s vanishingStore) Move(ctx context.Context, from, to string) error {
 
 func TestADirectoryThatIsAwayForAWhileMissesNothing(t *testing.T) {
 	r := newRig(t)
-	r.sink.AcceptLoss, r.log.store = true, vanishingStore{dirStore{r.dir}}
+	other := newSink(r.dir)
+	other.Notes, other.store = r.sink.Notes, dirStore{t.TempDir()}
+	_, refusal := other.Writer(0).(*writer).Resume(t.Context(), at(0), nil)
+	r.sink.AcceptLoss, r.log.store = consenttest.Values(t, refusal, "--accept-loss="), vanishingStore{dirStore{r.dir}}
 	must(t, r.put("a", "{}"))
 	r.wantMoved()
 	if _, err := r.Resume(t.Context(), at(0), nil); err == nil {

@@ -39,9 +39,9 @@ type Options struct {
 	// Periods returns the ranges of a topic whose records were produced under one layout each, the
 	// oldest first. An edit of the pipeline that changes the layout begins a new period.
 	Periods func(ctx context.Context, topic string) ([]files.Period, error)
-	// AcceptLoss lets the first Resume continue although the store's ID differs from the one in
-	// Notes, as after the directory was deleted or replaced.
-	AcceptLoss bool
+	// AcceptLoss has the values of --accept-loss. One can let the first Resume continue although the
+	// store's ID differs from the one in Notes.
+	AcceptLoss []string
 }
 
 // Sink is a destination.Destination whose writers are destination.Resumers and destination.Flushers.

@@ -12,6 +12,7 @@ import (
 	ice "github.com/apache/iceberg-go"
 	"github.com/parquet-go/parquet-go"
 
+	"github.com/weirstream/weir/internal/contracts/consent"
 	"github.com/weirstream/weir/internal/remote/destination"
 	"github.com/weirstream/weir/internal/remote/iceberg/catalog"
 	"github.com/weirstream/weir/internal/remote/iceberg/edit"
@@ -107,7 +108,7 @@ func (r *run) load(ctx context.Context) (*table.Table, error) {
 	switch {
 	case errors.Is(err, catalog.ErrNotFound), err == nil && t.UUID != r.tableID:
 		return nil, r.move("the table was dropped")
-	case err == nil && t.Unknown && !r.sink.AcceptLoss:
+	case err == nil && t.Unknown && !consent.Given(r.sink.AcceptLoss, r.sink.rollbackLoss(t)):
 		return nil, r.move("the table was rolled back")
 	}
 	return t, err

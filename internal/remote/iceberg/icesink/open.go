@@ -10,6 +10,7 @@ import (
 
 	ice "github.com/apache/iceberg-go"
 
+	"github.com/weirstream/weir/internal/contracts/consent"
 	"github.com/weirstream/weir/internal/remote/iceberg"
 	"github.com/weirstream/weir/internal/remote/iceberg/catalog"
 	"github.com/weirstream/weir/internal/remote/iceberg/columns"
@@ -76,10 +77,10 @@ func propertiesOf(t *iceberg.Target) map[string]string {
 // checkHistory fails if continuing at the table's offsets could leave rows out, or repeat them.
 func (s *Sink) checkHistory(ctx context.Context, t *table.Table, first record.Position) error {
 	switch {
-	case t.Unknown && !s.AcceptLoss:
+	case t.Unknown && !consent.Given(s.AcceptLoss, s.rollbackLoss(t)):
 		return fmt.Errorf("the table was rolled back to a snapshot that does not tell which records it has; "+
 			"make a later snapshot current again, drop the table to have it filled from the topic, "+
-			"or restart with --accept-loss=%s to go on without the rows that were rolled back", s.Topic)
+			"or restart with --accept-loss=%s to go on without the rows that were rolled back", s.rollbackLoss(t))
 	case t.Unknown:
 		s.Logger.Warn("the table lacks the rows that were rolled back; continuing because of --accept-loss")
 	case t.RolledBack:
@@ -87,16 +88,23 @@ func (s *Sink) checkHistory(ctx context.Context, t *table.Table, first record.Po
 	}
 
 	mayBeCopy := t.Progress.Number == 0 && t.Head != nil && t.Head.Summary()["total-records"] != "0"
-	if !mayBeCopy || len(s.Target.Key) > 0 || s.Deliveries == nil || s.AcceptLoss {
+	loss := consent.Value(s.Topic, consent.ID("copy", t.UUID))
+	if !mayBeCopy || len(s.Target.Key) > 0 || s.Deliveries == nil || consent.Given(s.AcceptLoss, loss) {
 		return nil
 	}
 	delivered, err := s.Deliveries.Has(ctx, first)
 	if err == nil && delivered {
 		return fmt.Errorf("the job has delivered its topic before, and the table has rows but no offsets, so it may be "+
 			"a copy; give it the former table's property weir.cursor.%s with a \"sequence\" of 0, "+
-			"or restart with --accept-loss=%[1]s to append the whole topic", s.Topic)
+			"or restart with --accept-loss=%s to append the whole topic", s.Topic, loss)
 	}
 	return err
+}
+
+// rollbackLoss returns the value of --accept-loss for a rollback of the table. The sink's next commit
+// changes it.
+func (s *Sink) rollbackLoss(t *table.Table) string {
+	return consent.Value(s.Topic, consent.ID("rollback", t.UUID, t.Progress.Number))
 }
 
 // format turns records into the rows of one schema and partitioning of the table.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/weirstream/weir/internal/contracts/consent"
 	"github.com/weirstream/weir/internal/contracts/deletion"
 	"github.com/weirstream/weir/internal/remote/destination"
 	"github.com/weirstream/weir/internal/remote/iceberg/datafile"
@@ -62,7 +63,7 @@ func (r *run) resume(first record.Position) record.Position {
 	if isRecreated {
 		stored.TopicID = r.stored.TopicID
 	}
-	if !isRecreated || r.sink.AcceptLoss {
+	if !isRecreated || consent.Given(r.sink.AcceptLoss, consent.Replaced(r.sink.Topic, r.topicID)) {
 		r.next.Set(start)
 		r.durable.Set(start)
 	}

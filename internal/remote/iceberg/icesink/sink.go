@@ -32,8 +32,8 @@ type Options struct {
 	Access     storage.Access
 	NewScratch func() (Scratch, error)
 	Logger     *slog.Logger
-	// AcceptLoss is true if --accept-loss names the topic.
-	AcceptLoss bool
+	// AcceptLoss has the values of --accept-loss.
+	AcceptLoss []string
 	// Deliveries may be nil.
 	Deliveries destination.Deliveries
 	// CommittedEnds returns the end offsets of the last committed checkpoint in the topic with an ID,

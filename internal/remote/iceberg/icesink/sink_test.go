@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirstream/weir/internal/contracts/consent"
 	"github.com/weirstream/weir/internal/contracts/deletion"
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/remote/destination"
@@ -19,9 +20,10 @@ import (
 	"github.com/weirstream/weir/internal/remote/iceberg/icebergtest"
 	"github.com/weirstream/weir/internal/remote/iceberg/table"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/tests/consenttest"
 )
 
-func acceptLoss(o *Options) { o.AcceptLoss = true }
+func accepting(values ...string) func(*Options) { return func(o *Options) { o.AcceptLoss = values } }
 
 func TestTheCursorPassesOnlyCommittedRecords(t *testing.T) {
 	l := newLake(t)
@@ -97,9 +99,13 @@ func TestARollbackWithoutOffsetsHalts(t *testing.T) {
 
 	l.catalog.Table.SetHead(theirs)
 	l.order(1, "north", 1)
-	l.wantError(j.deliver(), "restart with --accept-loss=orders")
-	l.must(l.start(acceptLoss).deliver())
+	accepted := accepting(consenttest.Values(t, j.deliver(), "--accept-loss=orders")...)
+	l.must(l.start(accepted).deliver())
 	l.wantRows("0 theirs 0", "1 north 1")
+
+	l.catalog.Table.SetHead(theirs)
+	l.order(2, "north", 2)
+	l.wantError(l.start(accepted).deliver(), "the table was rolled back")
 }
 
 // While a commit waits for its retry, a zombie's maintenance uses up its number, and sweeps its
@@ -156,7 +162,7 @@ func TestARecreatedTopicKeepsNoOldOffset(t *testing.T) {
 
 	l.topicID, l.records = record.TopicID{2}, [2][]record.Record{}
 	l.order(2, "new", 3)
-	j := l.start(acceptLoss)
+	j := l.start(accepting(consent.Replaced("orders", l.topicID)))
 	_, err := j.write(0, 9)
 	l.must(errors.Join(err, j.tick()))
 	l.order(3, "new", 4)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/contracts/consent"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/topology"
@@ -112,7 +113,11 @@ func (e *MissingStoreError) LacksCheckpoint() bool { return true }
 
 // EmptyStoreError means that the checkpoint store has no files of a job that has committed
 // before. Without transactions, the job would otherwise start from scratch unnoticed.
-type EmptyStoreError struct{ Job, Store string }
+type EmptyStoreError struct {
+	Job, Store string
+	// Consent is the result of Loss.
+	Consent string
+}
 
 // Error names the remedies for a wrong or unmounted store, and for a lost one.
 func (e *EmptyStoreError) Error() string {
@@ -125,13 +130,15 @@ func (e *EmptyStoreError) Error() string {
 func (e *EmptyStoreError) OperatorDecides() bool { return true }
 
 // Loss returns the value of --accept-loss with which the job starts.
-func (e *EmptyStoreError) Loss() string { return Checkpoints }
+func (e *EmptyStoreError) Loss() string { return e.Consent }
 
 // DamagedStoreError means that a job without transactions has checkpoints, and can read none of them.
 type DamagedStoreError struct {
 	Job, Store string
 	// Newest is the damage of the newest checkpoint.
 	Newest error
+	// Locations are those of all checkpoints.
+	Locations []string
 }
 
 // Error names the damage and the remedy.
@@ -144,9 +151,11 @@ func (e *DamagedStoreError) Error() string {
 func (e *DamagedStoreError) OperatorDecides() bool { return true }
 
 // Loss returns the value of --accept-loss with which the job starts.
-func (e *DamagedStoreError) Loss() string { return Checkpoints }
+func (e *DamagedStoreError) Loss() string {
+	return consent.Value(Checkpoints, consent.ID("damaged", e.Locations))
+}
 
-// Checkpoints is the value of --accept-loss that accepts the loss of all checkpoints.
+// Checkpoints is the name in --accept-loss that accepts the loss of all checkpoints.
 const Checkpoints = "checkpoints"
 
 // InFlightError means that a checkpoint or savepoint has in-flight records that the pipeline cannot
@@ -161,6 +170,8 @@ type InFlightError struct {
 	// Weir can sometimes replace an in-flight record by reading its input record from Kafka again.
 	// Obstacle tells why that is not possible here. It may be empty.
 	Obstacle string
+	// Edit is the ID of the edit.
+	Edit string
 }
 
 // Error names the changed parts, and tells how to let the previous pipeline finish the records.
@@ -183,12 +194,12 @@ func (e *InFlightError) Error() string {
 }
 
 // Loss returns the value of --accept-loss with which the job starts.
-func (e *InFlightError) Loss() string { return InFlight }
+func (e *InFlightError) Loss() string { return consent.Value(InFlight, e.Edit) }
 
 // OperatorDecides reports that a restart cannot fix the error: an administrator must act.
 func (e *InFlightError) OperatorDecides() bool { return true }
 
-// InFlight is the value of --accept-loss that accepts the loss of in-flight records.
+// InFlight is the name in --accept-loss that accepts the loss of in-flight records.
 const InFlight = "in_flight"
 
 // NoSuchCheckpointError says that the store does not have a checkpoint.

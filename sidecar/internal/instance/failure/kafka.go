@@ -30,9 +30,11 @@ type LostLedgerError struct {
 	Newest record.CheckpointID
 	// Renamed is true if the checkpoint lists no topic with the ledger's name.
 	Renamed bool
-	// Strange is true if no topic of the job has the ID that the checkpoint recorded. Others lists
-	// the outputs and sources that were lost along with the ledger.
+	// Strange is true if no topic of the job has the ID that the checkpoint recorded.
 	Strange bool
+	// Consent is the value of --accept-loss for the ledger. Others has those for the outputs and
+	// sources that were lost along with it.
+	Consent string
 	Others  []string
 }
 
@@ -61,8 +63,8 @@ func (e *LostLedgerError) Error() string {
 // OperatorDecides reports that a restart cannot fix the error: an administrator must act.
 func (e *LostLedgerError) OperatorDecides() bool { return true }
 
-// Loss returns the value of --accept-loss: the ledger and Others, separated by commas. With it, the
+// Loss returns the value of --accept-loss: Consent and Others, separated by commas. With it, the
 // newest checkpoint is assumed to be committed.
 func (e *LostLedgerError) Loss() string {
-	return strings.Join(append([]string{e.Topic}, e.Others...), ",")
+	return strings.Join(append([]string{e.Consent}, e.Others...), ",")
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/weirstream/weir/internal/contracts/consent"
 	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/topology"
 )
@@ -16,6 +17,8 @@ type NullsError struct {
 	Changes []topology.Change
 	// names translates operators and fields into the names that the job's SQL script uses.
 	names *scriptnames.Names
+	// Edit is the ID of the edit.
+	Edit string
 }
 
 // NewNulls returns a NullsError to which the caller adds the Changes. g is the pipeline that is
@@ -43,5 +46,5 @@ func (e *NullsError) Option() string {
 	for _, c := range e.Changes {
 		operators = appendNew(operators, e.names.Flag(c.Operator))
 	}
-	return "--accept-nulls=" + strings.Join(operators, ",")
+	return "--accept-nulls=" + consent.Values(operators, e.Edit)
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/contracts/consent"
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/topology"
@@ -30,7 +31,9 @@ type StateLossError struct {
 	// Remedy tells the user how to avoid a loss, or is empty. It is the first such advice that any
 	// of Operators has.
 	Remedy string
-	// dropNames are the values of --drop-state for Operators.
+	// Edit is the ID of the edit.
+	Edit string
+	// dropNames are the names in --drop-state for Operators.
 	dropNames []string
 	// names translates operators and fields into the names of the SQL script. It is nil without
 	// one.
@@ -110,7 +113,8 @@ func (e *StateLossError) keep() string {
 	if len(e.keys) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("; if the new expression yields the same keys, --same-keys=%s keeps it", strings.Join(e.keys, ","))
+	return fmt.Sprintf("; if the new expression yields the same keys, --same-keys=%s keeps it",
+		consent.Values(e.keys, e.Edit))
 }
 
 // OperatorDecides reports that a restart cannot fix the error: an administrator must act.
@@ -123,9 +127,9 @@ func (e *StateLossError) Option() string {
 		return ""
 	}
 	if e.names != nil {
-		return "--drop-state=" + strings.Join(e.dropNames, ",")
+		return "--drop-state=" + consent.Values(e.dropNames, e.Edit)
 	}
-	return "--drop-state=" + strings.Join(e.Operators, ",")
+	return "--drop-state=" + consent.Values(e.Operators, e.Edit)
 }
 
 // AddLoss adds to e the state that one operator would lose. t describes how the stored state of

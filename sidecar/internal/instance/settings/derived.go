@@ -1,10 +1,11 @@
 package settings
 
 import (
-	"slices"
+	"cmp"
 	"time"
 
-	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/contracts/consent"
+	"github.com/weirstream/weir/topology"
 )
 
 // Written returns the output topics and, with transactions, the ledger.
@@ -25,11 +26,11 @@ func MaxInFlight(c *Checkpointing) int {
 	return min(c.InFlight, c.Transactions-1)
 }
 
-// AcceptsLoss reports whether --accept-loss names the source or topic. A source with a topic
-// pattern has one name SOURCE/TOPIC for each topic that it reads, and SOURCE alone covers them all.
-func AcceptsLoss(s *Settings, name string) bool {
-	return slices.Contains(s.AcceptLoss, name) || slices.Contains(s.AcceptLoss, subscription.SourceOf(name))
-}
+// AcceptsLoss reports whether --accept-loss has a value, such as the result of an error's method Loss.
+func AcceptsLoss(s *Settings, value string) bool { return consent.Given(s.AcceptLoss, value) }
+
+// UseVariant gives s another form of its pipeline, or a part of it.
+func UseVariant(s *Settings, g *topology.Graph) { s.Compiled, s.Graph = cmp.Or(s.Compiled, s.Graph), g }
 
 // WriteTimeout returns how long an output partition, or the checkpoint store of a cluster member,
 // may reject writes before the attempt ends. It returns 0 with transactions, whose own timeout ends

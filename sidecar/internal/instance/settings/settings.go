@@ -30,7 +30,7 @@ type Settings struct {
 	Timeouts Timeouts
 	// Discovery is the interval of partition discovery.
 	Discovery time.Duration
-	// AcceptLoss names the sources and topics whose loss an administrator has accepted.
+	// AcceptLoss has the losses that an administrator has accepted, as values of package consent.
 	AcceptLoss []string
 	// Restore selects the checkpoint or savepoint to start from, and the state that may be dropped.
 	Restore Restore
@@ -72,8 +72,8 @@ type Settings struct {
 	// Credentials are the files whose expiry or failed rotation the job reports.
 	Credentials secret.Inventory
 
-	// Graph is the compiled pipeline.
-	Graph *topology.Graph
+	// Graph is the compiled pipeline. After UseVariant it is a variant of that, which is then in Compiled.
+	Graph, Compiled *topology.Graph
 	// Restart bounds the pause between two attempts.
 	Restart Restart
 	Logger  *slog.Logger
@@ -219,7 +219,8 @@ type Clustering struct {
 // them.
 type Restore struct {
 	// DropState names the operators whose incompatible state may be dropped. SameKeys names those
-	// whose new key expression yields the same keys as the old one.
+	// whose new key expression yields the same keys as the old one. Each name here and in AcceptNulls
+	// is followed by the ID of its edit; see package consent.
 	DropState, SameKeys []string
 	// AcceptNulls names the operators whose stored rows may have null in a new field that is read.
 	AcceptNulls []string

@@ -16,6 +16,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/base/private"
+	"github.com/weirstream/weir/internal/contracts/consent"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/statestore"
@@ -35,6 +36,8 @@ type Lease struct {
 	content leaseContent
 	// noted is a copy of content.Committed that can be read without the lock.
 	noted atomic.Bool
+	// acceptsLoss is true while --accept-loss has the present result of LossOfCheckpoints. mu guards it.
+	acceptsLoss bool
 	// died has the start times of the latest processes that ended without a graceful shutdown,
 	// oldest first. It has at most loopDeaths of them.
 	died []time.Time
@@ -48,6 +51,8 @@ type leaseContent struct {
 	Instance string `json:"instance"`
 	// Committed is true if the job has committed a checkpoint since the directory was created.
 	Committed bool `json:"committed,omitempty"`
+	// Losses counts the consents to an empty checkpoint store that the job has had on this machine.
+	Losses int `json:"losses,omitempty"`
 	// Starts are the start times of the processes since the last graceful shutdown, oldest first.
 	// At most loopDeaths are kept.
 	Starts []time.Time `json:"starts,omitempty"`
@@ -114,6 +119,7 @@ func (l *Lease) take(s *settings.Settings) error {
 	content.Starts = content.Starts[max(0, len(content.Starts)-loopDeaths):]
 	l.content = content
 	l.noted.Store(content.Committed)
+	l.acceptsLoss = settings.AcceptsLoss(s, lossOfCheckpoints(s, content.Losses))
 	return l.write()
 }
 
@@ -151,11 +157,28 @@ func wasRemoved(f *os.File) bool {
 func (l *Lease) NoteCommit() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.file == nil || l.noted.Swap(true) {
+	if l.file == nil || l.noted.Swap(true) && !l.acceptsLoss {
 		return
+	}
+	if l.acceptsLoss {
+		l.content.Losses++
+		l.acceptsLoss = false
 	}
 	l.content.Committed = true
 	_ = l.write() // on failure, a later process just cannot explain an empty store
+}
+
+// LossOfCheckpoints returns the value of --accept-loss for an empty checkpoint store. Such a store
+// has no fact that tells one loss from the next. So the value changes at the first commit of a
+// process that has it.
+func (l *Lease) LossOfCheckpoints(s *settings.Settings) string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return lossOfCheckpoints(s, l.content.Losses)
+}
+
+func lossOfCheckpoints(s *settings.Settings, earlier int) string {
+	return consent.Value(failure.Checkpoints, consent.ID("empty", s.Job, earlier))
 }
 
 // NoteStop records a graceful shutdown. No other goroutine may use the lease by then.

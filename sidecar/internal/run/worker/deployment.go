@@ -223,7 +223,7 @@ func (dep *Deployment) buildConsumer(ctx context.Context) (err error) {
 	asking, cancel := progress.WithTimeout(ctx, set.Timeouts.Start, failure.ErrStartTimeout)
 	defer cancel()
 	dep.consumer, err = consumer.New(asking, dep.env.Kafka, consumer.Options{
-		Sources:   inputs.ForConsumer(set, dep.plan.Sources, dep.deploy.Positions),
+		Sources:   inputs.ForConsumer(set, dep.deploy.Edit, dep.plan.Sources, dep.deploy.Positions),
 		Positions: inputs.WithoutDeleted(set.Graph, dep.plan.Sources, dep.deploy.Positions), Ends: dep.deploy.Ends,
 		Subtasks: dep.plan.Subtasks, Wake: dep.wake, Owner: dep.owner, Skipped: dep.seeks().Unconditional().Skipped,
 		Prefetch: set.Buffers.Prefetch, FetchBytes: set.Buffers.FetchBytes, MaxWait: set.Buffers.FetchWait,

@@ -29,7 +29,7 @@ func SpecOf(s *settings.Settings, brokers *kafka.Cluster, at *restore.Point) (co
 		Plan: plans.Digest(at.Plan, s.Graph), CanonicalKeys: at.Plan.CanonicalKeys(), Features: at.Plan.Features(),
 		Checkpoint: at.Base.Checkpoint, Manifest: at.Base.Manifest.Name, Restoring: at.FromSavepoint,
 		States: at.Base.States, InFlight: at.Base.InFlight, Cursors: at.Base.Cursors, Backfill: at.Plan.Backfill,
-		Positions: at.StartPositions(), Seeks: at.Seeks, Ends: at.Ends, Cutoffs: at.Cutoffs,
+		Positions: at.StartPositions(), Seeks: at.Seeks, Ends: at.Ends, Cutoffs: at.Cutoffs, Edit: at.Edit,
 		Alignment: s.Alignment(), ReportIdle: s.Checkpoint.IdleInterval > 0, FormerOutputs: at.FormerOutputs.Widths(),
 		StartingWatermarks: topology.StartingWatermarks(at.Plan.Blueprint(), at.Transitions, at.Base.Positions),
 	}

@@ -39,6 +39,8 @@ type Comparison struct {
 	Rebuild string `json:"rebuild,omitempty"`
 	// Assumptions lists what a comparison with a pipeline file takes for granted.
 	Assumptions []string `json:"assumptions,omitempty"`
+	// Ignored has a sentence for each flag that is for another edit.
+	Ignored []string `json:"ignored_flags,omitempty"`
 	// Refusals are the errors that would prevent a start.
 	Refusals []error `json:"-"`
 	// Names translates the steps in Changes to the names in the SQL script, for the CLI's output.
@@ -234,7 +236,7 @@ func compare(
 ) *Comparison {
 	c := compareState(s, from, list, cursors)
 	c.Changes = append(c.Changes, stored.LateHistory(s, from, list)...)
-	c.refuse(inputs.CheckStoredNames(s, from.Offsets()))
+	c.refuse(inputs.CheckStoredNames(s, stored.EditOf(s, from), from.Offsets()))
 	return c
 }
 
@@ -254,6 +256,7 @@ func compareState(
 	c.Changes = append(c.Changes, topology.KeyOrderNotes(s.Graph)...)
 	c.Changes = append(c.Changes, stored.Rewired(s, from, list)...)
 	c.Netted = topology.NewlyNetted(s.Graph, from.Blueprint())
+	c.Ignored = stored.IgnoredFlags(s, from)
 	c.refuse(stored.CheckLoss(s, from, list))
 	c.refuse(stored.CheckNulls(s, from, list))
 	return c

@@ -171,7 +171,8 @@ func formerTransitions(
 	s *settings.Settings, former *checkpoint.Manifest, d topology.Division,
 ) ([]topology.Transition, error) {
 	part := *s
-	part.Graph, _ = topology.DividedGraphs(s.Graph, d)
+	kept, _ := topology.DividedGraphs(s.Graph, d)
+	settings.UseVariant(&part, kept)
 	return stored.Transitions(&part, stored.Checkpoint{Manifest: former})
 }
 

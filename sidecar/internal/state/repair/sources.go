@@ -8,9 +8,9 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/contracts/consent"
 	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
 	"github.com/weirstream/weir/topology"
 )
@@ -138,8 +138,10 @@ func (j *Job) cleanupPolicy(ctx context.Context, topic string) (string, error) {
 // maySkipInput reports whether a replay from the given positions would skip input that Kafka has
 // deleted. It can do so only with --accept-loss. Without that flag, the job stops at the gap.
 func (j *Job) maySkipInput(ctx context.Context, starts []record.Position) (bool, error) {
+	named := consent.Mentioned(j.Settings.AcceptLoss)
 	for _, p := range starts {
-		if !settings.AcceptsLoss(j.Settings, p.Source) || !inputs.Continues(j.Settings.Graph, p) {
+		isNamed := slices.Contains(named, p.Source) || slices.Contains(named, subscription.SourceOf(p.Source))
+		if !isNamed || !inputs.Continues(j.Settings.Graph, p) {
 			continue
 		}
 		if gone, err := j.isGone(ctx, p); gone || err != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/internal/instance/status"
+	"github.com/weirstream/weir/sidecar/internal/state/stored"
 	"github.com/weirstream/weir/sidecar/internal/topics/seek"
 )
 
@@ -50,7 +51,7 @@ func (c *Checker) Check(
 	}
 	// Stored records may wait for a topic that the edit has removed. It must still be writable.
 	if err := p.formerFinder().check(ctx, p.at.Plan.FormerRows(p.at.Transitions)); err != nil {
-		return err
+		return stored.InScript(&s, p.at.Edit, p.at.Transitions, err)
 	}
 	return c.checkEntries(ctx, p.at)
 }

@@ -38,9 +38,6 @@ func (c clusterCheck) verify(ctx context.Context) (bool, error) {
 	if err := bounded.Check(c.settings, m.Bound); err != nil {
 		return false, err
 	}
-	if settings.AcceptsLoss(c.settings, c.settings.Ledger) {
-		return true, nil
-	}
 	err = c.mirrors.refuseOtherCluster(ctx, m)
 	return err == nil, err
 }

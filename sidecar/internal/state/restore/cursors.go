@@ -6,7 +6,9 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/consumer"
 	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/contracts/consent"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
@@ -59,7 +61,7 @@ func (cf cursorFinder) storedCursors(t checkpoint.Topic) (cursors []record.Posit
 		// consumer that delivers the topic then refuses it, so that the loss is reported.
 		if !t.ID.Replaces(c.TopicID) && int(c.Partition) < t.Partitions {
 			c.TopicID = t.ID // the cursor may be from before the brokers reported IDs
-		} else if settings.AcceptsLoss(cf.settings, t.Topic) {
+		} else if settings.AcceptsLoss(cf.settings, lossOf(c, t)) {
 			cf.settings.Logger.Warn("discarding the deliver cursors of a recreated topic because of --accept-loss",
 				"topic", t.Topic)
 			return nil
@@ -67,6 +69,14 @@ func (cf cursorFinder) storedCursors(t checkpoint.Topic) (cursors []record.Posit
 		cursors = append(cursors, c)
 	}
 	return cursors
+}
+
+// lossOf returns the value of --accept-loss for a cursor that does not fit its topic.
+func lossOf(c record.Position, t checkpoint.Topic) string {
+	if t.ID.Replaces(c.TopicID) {
+		return consent.Replaced(t.Topic, t.ID)
+	}
+	return (&consumer.RecreatedError{Source: t.Topic, Partition: c.Partition, At: c}).Loss()
 }
 
 // completeCursors adds a cursor for each partition that has none. A partition that was added since

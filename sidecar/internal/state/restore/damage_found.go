@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/consumer"
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/contracts/consent"
 	"github.com/weirstream/weir/internal/report/damage"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/internal/monitor/lasting"
@@ -167,15 +168,15 @@ func (f damageFinder) leftTopics(ctx context.Context) (found []damage.Entry) {
 
 // renamedSource covers a source that reads its topic again, because it has a new name.
 func (f damageFinder) renamedSource() []damage.Entry {
-	sources := inputs.ForConsumer(f.settings, f.at.Plan.Sources, f.at.Base.Positions)
+	sources := inputs.ForConsumer(f.settings, f.at.Edit, f.at.Plan.Sources, f.at.Base.Positions)
 	var found []damage.Entry
 	for i, s := range sources {
-		if !s.AcceptLoss {
+		if !settings.AcceptsLoss(f.settings, consent.Value(subscription.SourceOf(s.Name), f.at.Edit)) {
 			continue
 		}
 
 		strict := slices.Clone(sources)
-		strict[i].AcceptLoss = false
+		strict[i].AcceptLoss = nil
 		if e, ok := errors.AsType[*consumer.RenamedSourceError](consumer.Renamed(strict, f.at.Base.Positions)); ok {
 			text := fmt.Sprintf("source %s reads topic %s without the offsets that it had as %s", e.New, e.Topic, e.Old)
 			found = append(found, damagedInput(f.settings, e.New, text, true))

@@ -62,10 +62,10 @@ func (f forwarder) forward(
 	former := f.plan.FormerRows(f.transitions)
 	opened, err := f.addFormerOutputs(ctx, former)
 	if err != nil {
-		return nil, nil, stored.InScript(f.settings, f.transitions, err)
+		return nil, nil, f.worded(err)
 	}
 	if err := f.entries.Forward(ctx, f.settings, f.plan, f.transitions, keep); err != nil {
-		return nil, nil, stored.InScript(f.settings, f.transitions, err)
+		return nil, nil, f.worded(err)
 	}
 	for _, rows := range former {
 		// Replaced counts the rows that Forward has left out because of later upserts in the topic.
@@ -75,6 +75,10 @@ func (f forwarder) forward(
 		f.settings.Logger.Info("forwarding the waiting records of changed steps", "records", records)
 	}
 	return inFlight, opened, nil
+}
+
+func (f forwarder) worded(err error) error {
+	return stored.InScript(f.settings, stored.EditOf(f.settings, f.entries.State), f.transitions, err)
 }
 
 // addFormerOutputs lets the attempt write the rows in list, or discards them with a warning.

@@ -167,7 +167,8 @@ func (l *Layout) checkOutputs(s *settings.Settings, m *checkpoint.Manifest) erro
 		is, logger := l.Outputs[i], s.Logger
 		if is.ID.Replaces(was.ID) {
 			err := &txsink.RecreatedError{Topic: is.Topic, Old: was.ID, New: is.ID}
-			if !settings.AcceptsLoss(s, is.Topic) {
+			hasMoved := is.Topic == s.Ledger && settings.AcceptsLoss(s, otherLedger(is, m))
+			if !hasMoved && !settings.AcceptsLoss(s, err.Loss()) {
 				return err
 			}
 			logger.Warn("output topic was recreated and its earlier records are lost; "+

@@ -316,11 +316,12 @@ func (l *loader) checkLoss(at *draft, from stored.State, list []topology.Transit
 func (l *loader) adoptPositions(
 	ctx context.Context, at *draft, positions []record.Position, mirrors mirrorCheck,
 ) (err error) {
+	at.Edit = stored.EditOf(l.settings, at.entries.State)
 	at.Plan.KeepSourceNames(positions)
 	at.moves = pendingMoves(l.settings, at.Seeks)
 	// The checks below skip the positions that a move replaces, because the job will not use them.
 	positions = staying(positions, at.moves)
-	if err := mirrors.offerCopies(ctx, positions, at.Seeks); err != nil {
+	if err := mirrors.offerCopies(ctx, at.Edit, positions, at.Seeks); err != nil {
 		return err
 	}
 
@@ -328,5 +329,5 @@ func (l *loader) adoptPositions(
 	if at.deleted, err = deleted.find(ctx, positions, at.Partitions); err != nil {
 		return err
 	}
-	return inputs.CheckNames(l.settings, at.Plan.Sources, positions)
+	return inputs.CheckNames(l.settings, at.Edit, at.Plan.Sources, positions)
 }

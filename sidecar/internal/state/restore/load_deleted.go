@@ -1,6 +1,7 @@
 package restore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -38,16 +39,24 @@ func (d deletedInputs) find(
 	ctx context.Context, positions []record.Position, existing topology.Partitions,
 ) (map[string]bool, error) {
 	deleted := map[string]bool{}
+	var refusal *inputs.DeletedError
 	for _, p := range positions {
 		// Skip a topic that exists, one that is handled already, and one that the pipeline would
 		// not read any more.
 		if existing[p.Topic] > 0 || deleted[p.Source] || !inputs.Continues(d.settings.Graph, p) {
 			continue
 		}
-		if err := d.forget(ctx, p, positions, len(deleted) == 0); err != nil {
+		err := d.forget(ctx, p, positions, len(deleted) == 0)
+		if unread, ok := errors.AsType[*inputs.DeletedError](err); ok {
+			refusal = cmp.Or(refusal, unread)
+			refusal.Losses = append(refusal.Losses, inputs.DeletionAt(p))
+		} else if err != nil {
 			return nil, err
 		}
 		deleted[p.Source] = true
+	}
+	if refusal != nil {
+		return nil, refusal
 	}
 	return deleted, nil
 }
@@ -77,7 +86,7 @@ func (d deletedInputs) forget(ctx context.Context, p record.Position, positions 
 	case seen.ReadBy(positions):
 		d.status.Warn(fmt.Sprintf("source %s: the topic was deleted, and the job continues without it; the job had "+
 			"read it to its end, so only records from after the last fetch can be lost", p.Source))
-	case settings.AcceptsLoss(d.settings, p.Source):
+	case settings.AcceptsLoss(d.settings, inputs.DeletionAt(p)):
 		d.settings.Logger.Warn("forgetting a deleted topic because of --accept-loss",
 			"source", p.Source, "topic", p.Topic)
 		text := "topic " + p.Topic + " was deleted, and may have had unread records"

@@ -46,7 +46,7 @@ func (l *loader) tables(ctx context.Context, at *draft, t storedTables) error {
 		return err
 	}
 
-	at.entries = stored.CheckpointEntries(from, l.settings, t.catalog)
+	at.entries, at.Edit = stored.CheckpointEntries(from, l.settings, t.catalog), stored.EditOf(l.settings, from)
 	// An edit between topic and topic_pattern changes the name of a source in the plan. The stored
 	// positions and records have the former name, so the plan must keep it.
 	at.Plan.KeepSourceNames(from.Positions)

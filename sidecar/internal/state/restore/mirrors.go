@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/consumer"
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/contracts/consent"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
@@ -49,41 +51,55 @@ const copyAdvice = "the input seems to be mirrored; --seek keeps the state, so c
 // offerCopies fails if an input topic was replaced by a copy in which a consumer group has
 // translated offsets. The error suggests the --seek that continues at those offsets. Later checks
 // report any other replaced topic.
-func (c mirrorCheck) offerCopies(ctx context.Context, positions []record.Position, applied seek.History) error {
-	offer := &seek.OfferError{Advice: copyAdvice}
+func (c mirrorCheck) offerCopies(
+	ctx context.Context, edit string, positions []record.Position, applied seek.History,
+) error {
+	offer := new(seek.OfferError)
+	var losses []string
 	checked := map[string]bool{}
 	resuming := inputs.Resuming(c.settings.Graph, positions)
 	for _, p := range positions {
-		// --accept-loss for the source skips the check, unless the savepoint is from before the
-		// move to the copy.
-		if checked[p.Source] || settings.AcceptsLoss(c.settings, p.Source) && !c.precedesCopy {
+		if checked[p.Source] {
 			continue
 		}
 		checked[p.Source] = true
 
-		source, cause := c.replacement(ctx, p, resuming)
+		source, cause := c.replacement(ctx, edit, p, resuming)
 		if cause == nil {
 			continue
 		}
 		if c.precedesCopy {
 			return &seek.RewoundError{Source: source}
 		}
+		if settings.AcceptsLoss(c.settings, cause.Loss()) {
+			continue
+		}
 		option := c.copyOption(ctx, source, applied, false) // false: the job is still in its Kafka cluster
 		if option != "" && !slices.Contains(offer.Options, option) {
 			offer.Cause, offer.Options = cause, append(offer.Options, option)
+			losses = append(losses, cause.Loss())
 		}
 	}
 
 	if offer.Cause == nil {
 		return nil
 	}
+	offer.Advice = copyAdvice + "; if it is no copy, pass --accept-loss=" + strings.Join(losses, ",") + " instead"
 	return offer
+}
+
+// lossError is an error that a value of --accept-loss overrides.
+type lossError interface {
+	error
+	Loss() string
 }
 
 // replacement finds out whether the source of p now reads another topic than the one in p. If so,
 // it returns the name by which --seek selects the source, and an error value that describes the
 // change. Otherwise it returns "" and nil.
-func (c mirrorCheck) replacement(ctx context.Context, p record.Position, resuming map[string]bool) (string, error) {
+func (c mirrorCheck) replacement(
+	ctx context.Context, edit string, p record.Position, resuming map[string]bool,
+) (string, lossError) {
 	node := inputs.Node(c.settings.Graph, p.Source)
 	switch {
 	// The source was removed, reads a file, or reads a topic that Weir itself fills. No mirror
@@ -92,7 +108,9 @@ func (c mirrorCheck) replacement(ctx context.Context, p record.Position, resumin
 		return "", nil
 	// The source reads none of the topics in which it has positions.
 	case !resuming[node.Name]:
-		return node.Name, &consumer.RenamedError{Source: node.Name, Old: p.Topic, New: node.Topic + node.TopicPattern}
+		return node.Name, &consumer.RenamedError{
+			Source: node.Name, Old: p.Topic, New: node.Topic + node.TopicPattern, Edit: edit,
+		}
 	// The source continues in other topics, and this one has left its pattern or was deleted.
 	case !node.Reads(p.Topic) || c.layout.Partitions[p.Topic] == 0:
 		return "", nil
@@ -107,11 +125,11 @@ func (c mirrorCheck) replacement(ctx context.Context, p record.Position, resumin
 	return "", nil
 }
 
-// refuseOtherCluster fails if m was taken against another Kafka cluster.
+// refuseOtherCluster fails if m was taken against another Kafka cluster, unless that is accepted.
 func (c mirrorCheck) refuseOtherCluster(ctx context.Context, m *checkpoint.Manifest) error {
 	lost, err := ledgerLoss{settings: c.settings, kafka: c.kafka, layout: c.layout}.describe(ctx, m)
 	// Strange is true if no topic of the job has the ID that the checkpoint recorded.
-	if err != nil || !lost.Strange {
+	if err != nil || !lost.Strange || settings.AcceptsLoss(c.settings, lost.Consent) {
 		return err
 	}
 	return c.offerMove(ctx, lost, m)
@@ -143,8 +161,9 @@ func (c mirrorCheck) offerMove(ctx context.Context, lost *failure.LostLedgerErro
 
 	// --seek takes care of the sources, so --accept-loss needs to name only the ledger and the
 	// outputs.
-	lost.Others = slices.DeleteFunc(lost.Others, func(name string) bool {
-		return !slices.ContainsFunc(m.Outputs, func(t checkpoint.Topic) bool { return t.Topic == name })
+	lost.Others = slices.DeleteFunc(lost.Others, func(value string) bool {
+		name, _ := consent.Split(value)
+		return !hasTopic(m.Outputs, name)
 	})
 	offer.Options = append(offer.Options, "--accept-loss="+lost.Loss())
 	return offer
@@ -193,7 +212,7 @@ func (c mirrorCheck) offerMoveFrom(
 	// If a --seek has moved a source to another topic since the savepoint, the group's offsets no
 	// longer correspond to the savepoint, so a --seek to that group must not be offered.
 	hasMoved := applied.LeftTopicSince(seeksIn(s.Plan))
-	if hasMoved || settings.AcceptsLoss(c.settings, ledger) || !slices.ContainsFunc(s.Outputs, replaced) {
+	if hasMoved || !slices.ContainsFunc(s.Outputs, replaced) {
 		return nil
 	}
 

@@ -107,6 +107,6 @@ func groupSource(s *settings.Settings, plan *topology.Plan, node *topology.Sourc
 		return subscription.SourceOf(t.Name) != node.Name
 	})
 	return groupstart.Source{
-		Name: node.Name, Start: node.Start, Topics: topics, AcceptLoss: settings.AcceptsLoss(s, node.Name),
+		Name: node.Name, Start: node.Start, Topics: topics, AcceptLoss: s.AcceptLoss,
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/monitor/lasting"
 	"github.com/weirstream/weir/sidecar/internal/state/repair"
+	"github.com/weirstream/weir/sidecar/internal/state/stored"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/txsink"
 )
@@ -97,6 +98,7 @@ func (p *phases) restoreBase(ctx context.Context) (err error) {
 		return err
 	}
 	p.at.Number, p.at.Run = p.recovered.number, p.recovered.run
+	p.at.Era = stored.EraAfter(p.Settings, p.requests.last, p.at.Run)
 	p.at.Bound, p.at.EarlierRevisions = p.requests.bound, p.requests.orders.Earlier
 	return nil
 }

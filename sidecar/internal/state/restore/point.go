@@ -65,6 +65,10 @@ type Point struct {
 	WrittenBefore *checkpoint.Written
 	// Transitions say which stored state each operator continues with.
 	Transitions []topology.Transition
+	// Edit is the ID with which flags accept the effects of continuing from Base; see stored.EditOf.
+	// Era is that of the attempt's checkpoints.
+	Edit string
+	Era  checkpoint.Era
 	// FormerOutputs is empty unless an edit has removed a topic while records were waiting for it.
 	FormerOutputs FormerOutputs
 	// FromSavepoint is true if Base has the state of the savepoint that the settings name. The

@@ -77,7 +77,8 @@ func (r recovery) fromStore(ctx context.Context, m *checkpoint.Manifest, manifes
 	if m != nil {
 		r.lease.NoteCommit() // so that checkEmptyStore can tell later if the checkpoints get lost
 	} else if err := r.checkEmptyStore(ctx); err != nil {
-		isLost = failure.NeedsIntervention(err) && settings.AcceptsLoss(r.settings, failure.Checkpoints)
+		var lost interface{ Loss() string }
+		isLost = errors.As(err, &lost) && settings.AcceptsLoss(r.settings, lost.Loss())
 		if !isLost {
 			return recovered{}, err
 		}
@@ -139,7 +140,7 @@ func (r recovery) checkEmptyStore(ctx context.Context) error {
 	if err != nil || last > 0 || !r.hasCommitted(ctx) {
 		return err
 	}
-	return &failure.EmptyStoreError{Job: s.Job, Store: s.Checkpoint.Store.String()}
+	return &failure.EmptyStoreError{Job: s.Job, Store: s.Checkpoint.Store.String(), Consent: r.lease.LossOfCheckpoints(s)}
 }
 
 // hasCommitted reports whether the state directory or the ledger shows a commit of the job. The
@@ -161,8 +162,12 @@ func (r recovery) checkDamage(ctx context.Context) error {
 	}
 
 	_, err = r.catalog.Read(ctx, refs[0].Location, "")
-	if errors.As(err, new(*checkpoint.CorruptError)) {
-		return &failure.DamagedStoreError{Job: r.settings.Job, Store: r.settings.Checkpoint.Store.String(), Newest: err}
+	if !errors.As(err, new(*checkpoint.CorruptError)) {
+		return err
 	}
-	return err
+	damaged := &failure.DamagedStoreError{Job: r.settings.Job, Store: r.settings.Checkpoint.Store.String(), Newest: err}
+	for _, ref := range refs {
+		damaged.Locations = append(damaged.Locations, ref.Location)
+	}
+	return damaged
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/contracts/consent"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/plans"
@@ -55,7 +56,7 @@ func (u unrecordedCommits) newest(ctx context.Context, ledger record.TopicID, la
 	// The checkpoint had a transaction in a ledger that is gone, so nothing tells whether it was
 	// committed. The job stops unless the administrator accepts that risk.
 	lost, err := ledgerLoss{settings: s, kafka: u.kafka, layout: u.layout}.describe(ctx, m)
-	if err == nil && !settings.AcceptsLoss(s, s.Ledger) {
+	if err == nil && !settings.AcceptsLoss(s, lost.Consent) {
 		err = lost
 	}
 	if err != nil {
@@ -110,30 +111,67 @@ func (l ledgerLoss) describe(ctx context.Context, m *checkpoint.Manifest) (*fail
 	lost := &failure.LostLedgerError{Topic: l.settings.Ledger, Newest: m.Checkpoint}
 	var err error
 	lost.Strange, err = l.isOtherCluster(ctx, m)
-	if lost.Strange {
-		lost.Others = l.lostWithLedger(m)
-	} else if !slices.ContainsFunc(m.Outputs, func(t checkpoint.Topic) bool { return t.Topic == lost.Topic }) {
-		lost.Renamed = true
+	if err == nil && lost.Strange {
+		lost.Others, err = l.lostWithLedger(ctx, m)
+	}
+	lost.Renamed = !lost.Strange && !hasTopic(m.Outputs, lost.Topic)
+	if err != nil {
+		return lost, err
+	}
+
+	ledger, err := l.topic(ctx, lost.Topic)
+	lost.Consent = consent.Replaced(ledger.Topic, ledger.ID)
+	if lost.Strange || lost.Renamed || ledger.ID.IsZero() {
+		lost.Consent = otherLedger(ledger, m)
 	}
 	return lost, err
 }
 
-// lostWithLedger returns the checkpoint's output topics and sources that the pipeline still has,
-// except for the ledger. It leaves out sources that read from another Kafka cluster than the job's
-// own (inputs.Local).
-func (l ledgerLoss) lostWithLedger(m *checkpoint.Manifest) (names []string) {
-	for _, t := range m.Outputs {
-		if t.Topic != l.settings.Ledger &&
-			slices.ContainsFunc(l.layout.Outputs, func(is checkpoint.Topic) bool { return is.Topic == t.Topic }) {
-			names = append(names, t.Topic)
+// otherLedger returns the value of --accept-loss with which the job continues from m with a ledger
+// that it may have used before, as when it moves back and forth between two Kafka clusters.
+func otherLedger(ledger checkpoint.Topic, m *checkpoint.Manifest) string {
+	return consent.Value(ledger.Topic, consent.ID("ledger", ledger.ID, m.Checkpoint))
+}
+
+// topic returns the present ID of a topic. It is zero if the topic does not exist.
+func (l ledgerLoss) topic(ctx context.Context, name string) (checkpoint.Topic, error) {
+	if i := slices.IndexFunc(l.layout.Outputs, func(t checkpoint.Topic) bool { return t.Topic == name }); i >= 0 {
+		return l.layout.Outputs[i], nil
+	}
+	if l.layout.Partitions[name] == 0 {
+		return checkpoint.Topic{Topic: name}, nil
+	}
+	t, err := l.kafka.Topic(ctx, name)
+	if err != nil {
+		return checkpoint.Topic{}, err
+	}
+	return checkpoint.Topic{Topic: name, ID: record.TopicID(t.ID)}, nil
+}
+
+// lostWithLedger returns the values of --accept-loss for the checkpoint's output topics and sources
+// that the pipeline still has, except for the ledger. It leaves out sources that read from another
+// Kafka cluster than the job's own (inputs.Local).
+func (l ledgerLoss) lostWithLedger(ctx context.Context, m *checkpoint.Manifest) (values []string, _ error) {
+	for _, t := range l.layout.Outputs {
+		if t.Topic != l.settings.Ledger && hasTopic(m.Outputs, t.Topic) {
+			values = append(values, consent.Replaced(t.Topic, t.ID))
 		}
 	}
+	done := map[string]bool{}
 	for _, p := range inputs.Local(m.Positions) {
-		if plans.SourceIndex(l.layout.Plan, p.Source) >= 0 && !slices.Contains(names, p.Source) {
-			names = append(names, p.Source)
+		if plans.SourceIndex(l.layout.Plan, p.Source) < 0 || done[p.Source] {
+			continue
+		}
+		done[p.Source] = true
+		t, err := l.topic(ctx, p.Topic)
+		if err != nil {
+			return nil, err
+		}
+		if value := consent.Replaced(p.Source, t.ID); !slices.Contains(values, value) {
+			values = append(values, value)
 		}
 	}
-	return names
+	return values, nil
 }
 
 // isOtherCluster reports whether the job now runs on another Kafka cluster than checkpoint m did.

@@ -77,7 +77,8 @@ func replayedTransitions(
 	continuing *settings.Settings, replayed stored.Checkpoint, d topology.Division,
 ) ([]topology.Transition, error) {
 	s := *continuing
-	_, s.Graph = topology.DividedGraphs(s.Graph, d)
+	_, others := topology.DividedGraphs(s.Graph, d)
+	settings.UseVariant(&s, others)
 	list, err := stored.Transitions(&s, replayed)
 	_, list = d.Split(list)
 	return list, err

@@ -185,7 +185,7 @@ func (c *converter) operator(ctx context.Context, t *topology.Transition) (handl
 	}
 	if err != nil {
 		subject := topology.ScriptNames(graphOf(c.settings, c.plan)).Subject(t.To)
-		err = stored.InScript(c.settings, c.transitions, err)
+		err = stored.InScript(c.settings, stored.EditOf(c.settings, c.from.State), c.transitions, err)
 		return nil, fmt.Errorf("migrating the state of %s from %s: %w", subject, c.from, err)
 	}
 	return handles, nil

@@ -10,6 +10,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/contracts/consent"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/topology"
@@ -49,8 +50,8 @@ func lossesWith(t *testing.T, before, now *topology.Graph, dropped []string) (lo
 	t.Helper()
 	from := allHeld{Checkpoint{&checkpoint.Manifest{Plan: before.Blueprint().Text()}}}
 	s := &settings.Settings{Graph: now, Logger: slog.New(slog.DiscardHandler)}
-	s.Restore.DropState = dropped
-	s.Restore.AcceptNulls = []string{"v"} // a plan asks for this too, if stored rows lack a column
+	s.Restore.DropState = forEdit(s, from, dropped...)
+	s.Restore.AcceptNulls = forEdit(s, from, "v") // a plan asks for this too, if stored rows lack a column
 	list, err := Transitions(s, from)
 	if err != nil {
 		t.Fatal(err)
@@ -62,7 +63,7 @@ func lossesWith(t *testing.T, before, now *topology.Graph, dropped []string) (lo
 		}
 	}
 	if refusal, ok := errors.AsType[*failure.StateLossError](CheckLoss(s, from, list)); ok && refusal.Option() != "" {
-		lacking = strings.Split(strings.TrimPrefix(refusal.Option(), "--drop-state="), ",")
+		lacking = consent.Mentioned(strings.Split(strings.TrimPrefix(refusal.Option(), "--drop-state="), ","))
 	}
 	return lost, lacking
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/contracts/consent"
 	"github.com/weirstream/weir/internal/formats/keywiring"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
@@ -24,7 +25,7 @@ func Continuing(s *settings.Settings, from State) *settings.Settings {
 		return s
 	}
 	continuing := *s
-	continuing.Graph = graph
+	settings.UseVariant(&continuing, graph)
 	return &continuing
 }
 
@@ -49,6 +50,7 @@ func RebuildTransitions(s *settings.Settings, from State) ([]topology.Transition
 // the comparison until no further step is given up. Finally it adds advice to the losses. sample may
 // be nil.
 func transitions(s *settings.Settings, from State, rebuilding bool, sample starSampler) ([]topology.Transition, error) {
+	s = consented(s, from)
 	before, err := topology.ParseBlueprint(from.Blueprint())
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", from, err)
@@ -68,8 +70,10 @@ func transitions(s *settings.Settings, from State, rebuilding bool, sample starS
 	for declineConversions(flagsFor(s, list), before, list) {
 		list = compare(s, from, before)
 	}
-	explainDrops(s, before, list)
-	topology.AdviseDrops(list, func(step string) string { return soleDropName(s, list, step) })
+	explainDrops(s, from, before, list)
+	topology.AdviseDrops(list, func(step string) string {
+		return consent.Value(soleDropName(s, list, step), EditOf(s, from))
+	})
 	return list, nil
 }
 
@@ -110,7 +114,7 @@ func compare(s *settings.Settings, from State, before *topology.Blueprint) []top
 // The name of an operator or source covers its stages, such as totals.order. CheckLoss logs the
 // state that is dropped on request. If no state is lost, it returns the result of checkKeys.
 func CheckLoss(s *settings.Settings, from State, list []topology.Transition) error {
-	flags := flagsFor(s, list)
+	flags := flagsFor(consented(s, from), list)
 	loss := failure.NewStateLoss(from.String(), topology.ComparedNames(s.Graph, list))
 	for _, t := range list {
 		lost := t.Losses()
@@ -126,6 +130,7 @@ func CheckLoss(s *settings.Settings, from State, list []topology.Transition) err
 		failure.AddLoss(loss, &t, dropName(s, list, t.Name()))
 	}
 	if len(loss.Operators) > 0 {
+		loss.Edit = EditOf(s, from)
 		return loss
 	}
 	return checkKeys(s, from)
@@ -142,7 +147,7 @@ func checkKeys(s *settings.Settings, from State) error {
 // CheckNulls returns a *failure.NullsError if the pipeline reads a field that stored rows lack, and
 // --accept-nulls does not name their operator. It logs the fields that are accepted.
 func CheckNulls(s *settings.Settings, from State, list []topology.Transition) error {
-	flags := flagsFor(s, list)
+	flags := flagsFor(consented(s, from), list)
 	refusal := failure.NewNulls(from.String(), s.Graph)
 	for _, t := range list {
 		for _, c := range t.Nulls() {
@@ -154,6 +159,7 @@ func CheckNulls(s *settings.Settings, from State, list []topology.Transition) er
 		}
 	}
 	if len(refusal.Changes) > 0 {
+		refusal.Edit = EditOf(s, from)
 		return refusal
 	}
 	return nil

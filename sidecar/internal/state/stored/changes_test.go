@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/contracts/consent"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
@@ -22,12 +23,21 @@ func TestDropStateCoversStages(t *testing.T) {
 		{"totals", "totals.order", false}, {"totals.rows", "totals.order", false}, {"totals2.order", "totals", false},
 	} {
 		s := copying(t, topology.SourceSpec{Name: "in", Topic: "in"})
-		s.Restore.DropState = []string{c.dropped}
+		from := Checkpoint{&checkpoint.Manifest{}}
+		s.Restore.DropState = forEdit(s, from, c.dropped)
 		list := []topology.Transition{{From: c.lost, Changes: []topology.Change{{Operator: c.lost, Loses: true}}}}
-		if err := CheckLoss(s, Checkpoint{&checkpoint.Manifest{}}, list); (err == nil) != c.allowed {
+		if err := CheckLoss(s, from, list); (err == nil) != c.allowed {
 			t.Errorf("%+v: %v", c, err)
 		}
 	}
+}
+
+// forEdit returns the values with which a flag names steps for the edit of the stored state.
+func forEdit(s *settings.Settings, from State, names ...string) (values []string) {
+	for _, name := range names {
+		values = append(values, consent.Value(name, EditOf(s, from)))
+	}
+	return values
 }
 
 // copying returns settings of a pipeline that copies one source.

@@ -3,6 +3,7 @@ package stored
 import (
 	"slices"
 
+	"github.com/weirstream/weir/internal/contracts/consent"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/topology"
 )
@@ -50,7 +51,7 @@ func declineConversions(r settings.Restore, before *topology.Blueprint, list []t
 
 // explainDrops adds advice to the first loss of each step, if there is a way to keep more of its
 // state.
-func explainDrops(s *settings.Settings, before *topology.Blueprint, list []topology.Transition) {
+func explainDrops(s *settings.Settings, from State, before *topology.Blueprint, list []topology.Transition) {
 	for _, t := range list {
 		i := slices.IndexFunc(t.Changes, func(c topology.Change) bool { return c.Loses })
 		if i < 0 {
@@ -61,7 +62,7 @@ func explainDrops(s *settings.Settings, before *topology.Blueprint, list []topol
 		}
 		for _, other := range list {
 			if len(other.Nulls()) > 0 && covers([]string{t.Name()}, other.To) {
-				name := topology.ScriptNames(s.Graph).Flag(other.To)
+				name := consent.Value(topology.ScriptNames(s.Graph).Flag(other.To), EditOf(s, from))
 				t.Changes[i].Reason += "; also pass --accept-nulls=" + name + ", or --drop-state drops the stored rows too"
 			}
 		}

@@ -30,8 +30,9 @@ INSERT INTO counts SELECT * FROM NAME`
 
 	for dropped, want := range map[string]string{"other": "a-group", "a-group": ""} {
 		s := &settings.Settings{Graph: graph("b")}
-		s.Restore.DropState = []string{dropped}
-		list, err := Transitions(s, Checkpoint{&checkpoint.Manifest{Plan: graph("a").Blueprint().Text()}})
+		from := Checkpoint{&checkpoint.Manifest{Plan: graph("a").Blueprint().Text()}}
+		s.Restore.DropState = forEdit(s, from, dropped)
+		list, err := Transitions(s, from)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -67,7 +68,7 @@ sinks: {out: {from: totals, topic: out}}`
 			{"a: sum(y), b: sum(z)", "other", ""}, // two changed arguments
 		} {
 			s := &settings.Settings{Graph: graph(c.fields)}
-			s.Restore.DropState = []string{c.flag}
+			s.Restore.DropState = forEdit(s, from, c.flag)
 			list, err := Transitions(s, from)
 			if err != nil {
 				t.Fatal(err)

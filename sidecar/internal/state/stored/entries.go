@@ -151,8 +151,9 @@ func (e Entries) obstacle(s *settings.Settings, list []topology.Transition, oper
 	_, isCheckpoint := e.State.(Checkpoint)
 	needsStop := isCheckpoint && errors.As(err, new(interface{ NeedsGracefulStop() }))
 	subject := topology.ComparedNames(s.Graph, list).Subject(operator)
+	worded := InScript(s, EditOf(s, e.State), list, err)
 	return Obstacle{
-		Operator: operator, Err: fmt.Errorf("checking the state of %s in %s: %w", subject, e.State, InScript(s, list, err)),
+		Operator: operator, Err: fmt.Errorf("checking the state of %s in %s: %w", subject, e.State, worded),
 		Refused: failure.NeedsIntervention(err) && !needsStop, NeedsStop: needsStop,
 	}
 }

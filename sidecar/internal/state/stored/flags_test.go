@@ -38,7 +38,7 @@ INSERT INTO shops SELECT * FROM totals;`
 
 	for name, allowed := range map[string]bool{"totals": true, "totals-group": true, "shops": false, "orders": false} {
 		s := load(strings.Replace(script, "SUM", "MAX", 1))
-		s.Restore.DropState = []string{name}
+		s.Restore.DropState = forEdit(s, from, name)
 		list, err := Transitions(s, from)
 		if err != nil {
 			t.Fatal(err)
@@ -48,7 +48,7 @@ INSERT INTO shops SELECT * FROM totals;`
 		if refused == allowed {
 			t.Errorf("--drop-state=%s: refused is %v", name, refused)
 		}
-		if refused && (loss.Option() != "--drop-state=totals" ||
+		if refused && (loss.Option() != "--drop-state=totals@"+EditOf(s, from) ||
 			!strings.Contains(loss.Error(), "column n in the GROUP BY of totals")) {
 			t.Errorf("the option is %s, and the error is: %v", loss.Option(), loss)
 		}
@@ -82,7 +82,7 @@ func wantDrops(t *testing.T, plan, script string, allowed map[string]bool) {
 	from := fullState{Checkpoint{&checkpoint.Manifest{Plan: plan}}}
 	s := &settings.Settings{Graph: graphOfScript(t, script), Logger: slog.New(slog.DiscardHandler)}
 	for names, want := range allowed {
-		s.Restore.DropState = strings.Split(names, ",")
+		s.Restore.DropState = forEdit(s, from, strings.Split(names, ",")...)
 		list, err := Transitions(s, from)
 		if err != nil {
 			t.Fatal(err)

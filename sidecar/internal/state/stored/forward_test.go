@@ -51,7 +51,7 @@ func TestWaitingRecordsAreForwardedUnlessTheirStateIsDropped(t *testing.T) {
 	entries := sortingEntries(t, script)
 	for dropped, want := range map[string]int{"orders": 1, "shops": 0, "shops-keyed-upsert-sorted": 0} {
 		s := &settings.Settings{Graph: graphOfScript(t, script), Logger: slog.New(slog.DiscardHandler)}
-		s.State.Dir, s.Restore.DropState = t.TempDir(), []string{dropped}
+		s.State.Dir, s.Restore.DropState = t.TempDir(), forEdit(s, entries.State, dropped)
 		plan, planErr := topology.NewPlan(s.Graph, topology.Partitions{"orders": 1, "shops": 2}, 2)
 		list, err := Transitions(s, entries.State)
 		if err := errors.Join(planErr, err, CheckLoss(s, entries.State, list)); err != nil {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/contracts/consent"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/plans"
@@ -103,7 +104,8 @@ func (f InFlight) Check(ctx context.Context, s *settings.Settings, plan *topolog
 	// continue in a topic that was recreated or truncated, in which the stored offsets belong to
 	// other records. rules is nil if the stored plan has no source that can be read again.
 	if rules != nil {
-		skips := slices.ContainsFunc(s.AcceptLoss, func(loss string) bool { return loss != failure.InFlight })
+		named := consent.Mentioned(s.AcceptLoss)
+		skips := slices.ContainsFunc(named, func(name string) bool { return name != failure.InFlight })
 		rules.KeepFloors(f.destinations(), f.From.Offsets(), skips || f.Moved)
 	}
 
@@ -120,8 +122,8 @@ func (f InFlight) Check(ctx context.Context, s *settings.Settings, plan *topolog
 	}
 
 	slices.Sort(e.Gone)
-	e.Gone = slices.Compact(e.Gone)
-	if !settings.AcceptsLoss(s, failure.InFlight) {
+	e.Gone, e.Edit = slices.Compact(e.Gone), EditOf(s, f.From)
+	if !settings.AcceptsLoss(s, e.Loss()) {
 		return Originals{}, e
 	}
 	s.Logger.Warn("dropping in-flight records because of --accept-loss", "gone", e.Gone, "records", e.Records,

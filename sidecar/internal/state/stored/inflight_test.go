@@ -11,7 +11,6 @@ import (
 	"github.com/weirstream/weir/exchange"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
-	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -46,7 +45,8 @@ func TestRecordsInFlightNeedTheirPlace(t *testing.T) {
 			[]string{"operator sum", "source clicks", "topic sums"}, 3,
 		},
 	} {
-		s := &settings.Settings{Logger: slog.New(slog.DiscardHandler)}
+		s := copying(t, topology.SourceSpec{Name: "views", Topic: "views"})
+		s.Logger = slog.New(slog.DiscardHandler)
 		f := InFlight{
 			From: from, Files: []record.InFlight{{Sources: c.sources, Channels: []record.Channel{c.channel}}}, Content: content,
 		}
@@ -56,7 +56,7 @@ func TestRecordsInFlightNeedTheirPlace(t *testing.T) {
 			err != nil && (!refused || !slices.Equal(e.Gone, c.gone) || e.Records != c.records) {
 			t.Errorf("%v of %v: %v, want %d records and %v gone", c.channel.Into, c.sources, err, c.records, c.gone)
 		}
-		s.AcceptLoss = []string{failure.InFlight}
+		s.AcceptLoss = forEdit(s, f.From, failure.InFlight)
 		if _, err := f.Check(t.Context(), s, plan); err != nil {
 			t.Errorf("%v is not left behind though that is accepted", c.gone)
 		}
@@ -93,7 +93,8 @@ func TestInFlightRecordsAreNotMisread(t *testing.T) {
 		step := slices.IndexFunc(plan.Steps, func(s topology.Step) bool { return s.Name == "total" })
 		into := plan.Destinations([]topology.Target{{Kind: topology.ToStep, Index: step}})
 		list := []record.InFlight{{Channels: []record.Channel{{Into: into, Records: 3}}}}
-		if _, err := (InFlight{From: from, Files: list}).Check(t.Context(), &settings.Settings{},
+		if _, err := (InFlight{From: from, Files: list}).Check(t.Context(),
+			copying(t, topology.SourceSpec{Name: "in", Topic: "in"}),
 			plan); (err != nil) != refused {
 			t.Errorf("%s: %v", now.Blueprint().Text(), err)
 		}
@@ -127,7 +128,7 @@ func TestInFlightRecordsFollowARespelledKey(t *testing.T) {
 			From:  Checkpoint{Manifest: &checkpoint.Manifest{Plan: before.Blueprint().Text()}},
 			Files: []record.InFlight{{Channels: []record.Channel{{Into: into, Records: 3}}}},
 		}
-		_, err := f.Check(t.Context(), &settings.Settings{}, plan)
+		_, err := f.Check(t.Context(), copying(t, topology.SourceSpec{Name: "in", Topic: "in"}), plan)
 		got := f.Files[0].Channels[0].Into
 		if (err == nil) != same || slices.Equal(got, want) != same {
 			t.Errorf("by %s, the records go to %q: %v", key, got, err)

@@ -4,25 +4,28 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/weirstream/weir/internal/contracts/consent"
 	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/topology"
 )
 
-// InScript rewords an error for the author of a SQL script. A refusal names a step of the compiled
-// pipeline, which that author has never seen. If err contains a scriptnames.Refusal, the result
-// uses the names in the script instead, also for the suggested --drop-state. list has the
-// transitions that were refused. Any other error is returned as it is, and so is every error if the
-// pipeline does not come from a script.
-func InScript(s *settings.Settings, list []topology.Transition, err error) error {
-	names := topology.ComparedNames(s.Graph, list)
+// InScript rewords an error for the user. A refusal names a step of the compiled pipeline, which the
+// author of a SQL script has never seen. If err contains a scriptnames.Refusal, the result uses the
+// names in the script instead, and has the exact value of the suggested --drop-state. list has the
+// transitions that were refused, and edit is the result of EditOf. Any other error is returned as it is.
+func InScript(s *settings.Settings, edit string, list []topology.Transition, err error) error {
 	refusal, isRefusal := errors.AsType[scriptnames.Refusal](err)
-	if names == nil || !isRefusal {
+	if !isRefusal {
 		return err
 	}
 
 	step := refusal.Step()
-	return refusal.Worded(scriptnames.StepWords{Subject: names.Step(step), DropName: soleDropName(s, list, step)})
+	words := scriptnames.StepWords{DropName: consent.Value(step, edit)}
+	if names := topology.ComparedNames(s.Graph, list); names != nil {
+		words = scriptnames.StepWords{Subject: names.Step(step), DropName: consent.Value(soleDropName(s, list, step), edit)}
+	}
+	return refusal.Worded(words)
 }
 
 // soleDropName returns a value of --drop-state that drops nothing besides the records of step.

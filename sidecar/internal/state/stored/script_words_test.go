@@ -21,7 +21,7 @@ func edited(t *testing.T, script, was, is string, drop ...string) (*settings.Set
 	from := fullState{Checkpoint{&checkpoint.Manifest{Plan: plan}}}
 	graph := graphOfScript(t, flagTables+strings.Replace(script, was, is, 1))
 	s := &settings.Settings{Graph: graph, Logger: slog.New(slog.DiscardHandler)}
-	s.Restore.DropState = drop
+	s.Restore.DropState = forEdit(s, from, drop...)
 
 	list, err := Transitions(s, from)
 	if err != nil {
@@ -77,7 +77,7 @@ func TestTheFlagForWaitingUpsertsNamesTheirTable(t *testing.T) {
 	_, _, list := edited(t, sortedUpserts, "shops", "others")
 	forwards := func(t topology.Transition) bool { return topology.Forwards(&t) }
 	queue := list[slices.IndexFunc(list, forwards)]
-	if got := fmt.Sprint(queue.Changes); !strings.Contains(got, "--drop-state=shops,") {
+	if got := fmt.Sprint(queue.Changes); !strings.Contains(got, "--drop-state=shops@ID,") {
 		t.Errorf("got %s", got)
 	}
 
@@ -111,12 +111,12 @@ func (stepError) Worded(w scriptnames.StepWords) error {
 func TestOnlyTheStepOfARefusalGetsOtherWords(t *testing.T) {
 	s, _, list := edited(t, sortedUpserts, "shops", "others")
 	const step = "shops-keyed-upsert-sorted.order"
-	if err := InScript(s, list, redact.Wrap(stepError(step))); err.Error() != "shops, --drop-state=shops" {
+	if err := InScript(s, "1f", list, redact.Wrap(stepError(step))); err.Error() != "shops, --drop-state=shops@1f" {
 		t.Errorf("got %v", err)
 	}
 
 	quoting := redact.Wrap(errors.New("the value is " + step))
-	if err := InScript(s, list, quoting); err.Error() != quoting.Error() || redact.Error(err) != redact.Mark {
+	if err := InScript(s, "1f", list, quoting); err.Error() != quoting.Error() || redact.Error(err) != redact.Mark {
 		t.Errorf("an error that quotes a record became %v", err)
 	}
 }

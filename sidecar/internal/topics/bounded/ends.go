@@ -50,7 +50,7 @@ func Find(
 	defer client.Close()
 	b := &checkpoint.Bound{Until: s.Until}
 	fills := s.Graph.Fills()
-	for _, source := range inputs.ForConsumer(s, planned, positions) {
+	for _, source := range inputs.ForConsumer(s, "", planned, positions) {
 		if source.Topic == "" {
 			continue
 		}

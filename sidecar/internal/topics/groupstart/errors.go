@@ -19,7 +19,7 @@ func (e *Error) Error() string { return e.text }
 // OperatorDecides reports that a restart cannot fix the error: an administrator must act.
 func (e *Error) OperatorDecides() bool { return true }
 
-// Loss returns the source if --accept-loss overrides the error, and "" otherwise.
+// Loss returns the value of --accept-loss that overrides the error, or "".
 func (e *Error) Loss() string { return e.loss }
 
 func newError(s *Source, format string, args ...any) *Error {
@@ -59,15 +59,13 @@ func unreadError(s *Source, topics []string) error {
 		List(topics), s.Name)
 }
 
-func rangeError(s *Source, p kafka.TopicPartition, offset int64, log kafka.Extent) error {
+func rangeError(s *Source, p kafka.TopicPartition, offset int64, log kafka.Extent) *Error {
 	problem := fmt.Sprintf("starts at %d, so records were deleted before the group read them", log.First)
 	if offset > log.End {
 		problem = fmt.Sprintf("ends at %d, so the log was truncated or the offset belongs to another cluster", log.End)
 	}
-	e := newError(s, "has offset %d in %v, but the partition %s: "+
+	return newError(s, "has offset %d in %v, but the partition %s: "+
 		"reset the group's offset with kafka-consumer-groups.sh", offset, p, problem)
-	e.loss = s.Name
-	return e
 }
 
 // maxListed limits the names in an error.

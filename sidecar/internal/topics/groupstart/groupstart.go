@@ -16,7 +16,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/weirstream/weir/consumer"
 	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/contracts/consent"
 	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
@@ -44,8 +46,9 @@ type Source struct {
 	Start topology.Start
 	// Topics has one source of the plan for each topic that this source reads.
 	Topics []topology.Source
-	// AcceptLoss permits offsets that are out of range. The consumer then skips the gap.
-	AcceptLoss bool
+	// AcceptLoss has the values of --accept-loss. One can permit offsets that are out of range, and the
+	// consumer then skips the gap.
+	AcceptLoss []string
 }
 
 // Partitions returns the partitions of all topics of s. A topic's Owner has an element for each.
@@ -206,19 +209,36 @@ func activity(group, before *kafka.Group) string {
 // checkRange fails if an offset of the group is before the first offset of its partition or after
 // its end, unless the loss is accepted.
 func (r *Reader) checkRange(ctx context.Context, s *Source, offsets map[kafka.TopicPartition]int64) error {
-	if s.AcceptLoss {
-		return nil
-	}
 	logs, err := r.Kafka.Extents(ctx, slices.Collect(maps.Keys(offsets)))
 	if err != nil {
 		return fmt.Errorf("source %s: %w", s.Name, err)
 	}
 	for _, p := range s.Partitions() {
 		if offset, committed := offsets[p]; committed && (offset < logs[p].First || offset > logs[p].End) {
-			return rangeError(s, p, offset, logs[p])
+			return r.refuseRange(ctx, s, offsets, rangeError(s, p, offset, logs[p]), p)
 		}
 	}
 	return nil
+}
+
+// refuseRange returns e, which is about the partition at, unless the loss is accepted. The value of
+// the flag is that which the consumer expects at the same positions.
+func (r *Reader) refuseRange(
+	ctx context.Context, s *Source, offsets map[kafka.TopicPartition]int64, e *Error, at kafka.TopicPartition,
+) error {
+	positions, err := r.positionsAt(ctx, s, offsets)
+	if err != nil {
+		return err
+	}
+	for _, p := range positions {
+		if consent.Given(s.AcceptLoss, consumer.LossAt(p)) {
+			return nil
+		}
+		if p.Topic == at.Topic && p.Partition == at.Partition {
+			e.loss = consumer.LossAt(p)
+		}
+	}
+	return e
 }
 
 // checkUnread fails if a start at ends would skip the records of a topic in which the group has no

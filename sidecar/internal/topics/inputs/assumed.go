@@ -6,6 +6,7 @@ import (
 
 	"github.com/weirstream/weir/consumer"
 	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/contracts/consent"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/topology"
@@ -69,9 +70,9 @@ func CheckAssumedNames(s *settings.Settings, positions []record.Position) error 
 		}
 	}
 	plan.KeepSourceNames(positions)
-	err := CheckNames(&assumed, plan.Sources, positions)
+	err := CheckNames(&assumed, consent.UnknownID, plan.Sources, positions)
 	if renamed, ok := errors.AsType[*consumer.RenamedSourceError](err); ok {
-		// The error suggests --accept-loss, which cannot name a placeholder.
+		// A placeholder would mean nothing to the user.
 		renamed.Old, renamed.New = subscription.SourceOf(renamed.Old), subscription.SourceOf(renamed.New)
 	}
 	return err

@@ -3,9 +3,12 @@ package inputs
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/contracts/consent"
+	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -67,6 +70,14 @@ func (e *PatternError) OperatorDecides() bool { return true }
 type DeletedError struct {
 	// Source is the name in the positions.
 	Source, Topic string
+	// Losses has the DeletionAt of each such topic, beginning with this one.
+	Losses []string
+}
+
+// DeletionAt returns the value of --accept-loss for the deletion of the topic of p, which is the first
+// stored position in it.
+func DeletionAt(p record.Position) string {
+	return consent.Value(p.Source, consent.ID("deleted", p.TopicID, p.Partition, p.Offset))
 }
 
 // Error names the topic.
@@ -78,5 +89,5 @@ func (e *DeletedError) Error() string {
 // OperatorDecides reports that a restart cannot fix the error: an administrator must act.
 func (e *DeletedError) OperatorDecides() bool { return true }
 
-// Loss returns the name with which --accept-loss lets the job forget the topic.
-func (e *DeletedError) Loss() string { return e.Source }
+// Loss returns the values of --accept-loss that let the job forget the topics.
+func (e *DeletedError) Loss() string { return strings.Join(e.Losses, ",") }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/consumer"
+	"github.com/weirstream/weir/internal/contracts/consent"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/topology"
@@ -16,12 +17,12 @@ import (
 
 // checkFillNames fails if a new source has the input of a removed one. Their topics can differ,
 // because the default topic depends on the name of the source.
-func checkFillNames(s *settings.Settings, resuming map[string]bool, positions []record.Position) error {
+func checkFillNames(s *settings.Settings, edit string, resuming map[string]bool, positions []record.Position) error {
 	fills := s.Graph.Fills()
 	for _, node := range s.Graph.Sources {
 		in := fills[node.Topic]
 		// Only a new source with fill is checked, unless --accept-loss names it.
-		if in == nil || resuming[node.Name] || settings.AcceptsLoss(s, node.Name) {
+		if in == nil || resuming[node.Name] || settings.AcceptsLoss(s, consent.Value(node.Name, edit)) {
 			continue
 		}
 
@@ -29,7 +30,7 @@ func checkFillNames(s *settings.Settings, resuming map[string]bool, positions []
 		// savepoint has positions with that other name, so only the rest of the topic is compared.
 		for _, p := range positions {
 			if Node(s.Graph, p.Source) == nil && strings.HasSuffix(p.Topic, in.Topic("", p.Source)) {
-				return &consumer.RenamedSourceError{Topic: p.Topic, Old: p.Source, New: node.Name}
+				return &consumer.RenamedSourceError{Topic: p.Topic, Old: p.Source, New: node.Name, Edit: edit}
 			}
 		}
 	}
@@ -44,19 +45,26 @@ type sourceError interface {
 
 // changedFillError rewords an error about the name or the topic of a source with fill. Weir usually
 // generates both, so the original error would mean little to the pipeline's author.
-type changedFillError struct{ sourceError }
+type changedFillError struct {
+	sourceError
+	source string
+}
 
 func (e changedFillError) Error() string {
 	return fmt.Sprintf("source %s: its rows, path, table, columns or name have changed since the job read it, "+
-		"so all its rows would be added to the earlier ones; undo that change, or use another name (--job)", e.Loss())
+		"so all its rows would be added to the earlier ones; undo that change, or use another name (--job)", e.source)
 }
 
 func (e changedFillError) Unwrap() error { return e.sourceError }
 
 // explainFill returns err, reworded if it concerns a source with fill.
 func explainFill(g *topology.Graph, err error) error {
-	if cause, ok := errors.AsType[sourceError](err); ok && g.Fills()[Node(g, cause.Loss()).Topic] != nil {
-		return changedFillError{cause}
+	cause, ok := errors.AsType[sourceError](err)
+	if !ok {
+		return err
+	}
+	if source, _ := consent.Split(cause.Loss()); g.Fills()[Node(g, source).Topic] != nil {
+		return changedFillError{cause, source}
 	}
 	return err
 }

@@ -2,11 +2,13 @@ package inputs
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/consumer"
 	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/contracts/consent"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/topology"
@@ -44,9 +46,9 @@ func Resuming(g *topology.Graph, positions []record.Position) map[string]bool {
 
 // ForConsumer converts the sources of a plan that starts at the given positions. A source that
 // resumes loses its configured start, so that a partition without a position is read from its
-// beginning.
+// beginning. edit is the ID of the edit; see stored.EditOf.
 func ForConsumer(
-	s *settings.Settings, planned []topology.Source, positions []record.Position,
+	s *settings.Settings, edit string, planned []topology.Source, positions []record.Position,
 ) (list []consumer.Source) {
 	resuming := Resuming(s.Graph, positions)
 	for _, source := range planned {
@@ -56,11 +58,28 @@ func ForConsumer(
 		}
 		list = append(list, consumer.Source{
 			Name: source.Name, Topic: source.Topic, Start: StartOf(source.Start),
-			AcceptLoss: settings.AcceptsLoss(s, source.Name),
+			AcceptLoss: func(err error) bool { return accepts(s, err, positions) }, Edit: edit,
 			Discovered: node.TopicPattern != "",
 		})
 	}
 	return list
+}
+
+// accepts reports whether --accept-loss overrides an error of a consumer that starts at the positions.
+// No flag covers a gap that appears after a partition has been read.
+func accepts(s *settings.Settings, err error, positions []record.Position) bool {
+	if gap, ok := errors.AsType[*consumer.GapError](err); ok {
+		return gap.AtStart && (settings.AcceptsLoss(s, gap.Loss()) || AcceptsGaps(s, gap.Source, positions))
+	}
+	loss, ok := errors.AsType[sourceError](err)
+	return ok && settings.AcceptsLoss(s, loss.Loss())
+}
+
+// AcceptsGaps reports whether --accept-loss lets a source skip the gaps that it has at the positions.
+func AcceptsGaps(s *settings.Settings, source string, positions []record.Position) bool {
+	return len(s.AcceptLoss) > 0 && slices.ContainsFunc(positions, func(p record.Position) bool {
+		return subscription.SourceOf(p.Source) == subscription.SourceOf(source) && settings.AcceptsLoss(s, consumer.LossAt(p))
+	})
 }
 
 // StartOf converts a start to the consumer's form: StartEarliest, StartLatest, or a time. A start
@@ -79,35 +98,36 @@ func StartOf(s topology.Start) int64 {
 
 // CheckNames fails if a source reads none of the topics in which it has positions, or if a topic
 // is read under another source's name than before. Both are probably mistakes.
-func CheckNames(s *settings.Settings, planned []topology.Source, positions []record.Position) error {
-	return explainFill(s.Graph, checkNames(s, planned, positions))
+func CheckNames(s *settings.Settings, edit string, planned []topology.Source, positions []record.Position) error {
+	return explainFill(s.Graph, checkNames(s, edit, planned, positions))
 }
 
 // checkNames fails if a source has stored positions but would not resume from them, as after a
 // change of its topic. --accept-loss overrides that. It also checks for sources that seem renamed.
-func checkNames(s *settings.Settings, planned []topology.Source, positions []record.Position) error {
+func checkNames(s *settings.Settings, edit string, planned []topology.Source, positions []record.Position) error {
 	resuming := Resuming(s.Graph, positions)
 	for _, p := range positions {
 		// The source of p still exists and reads from Kafka, but from none of its earlier topics.
 		if node := Node(s.Graph, p.Source); node != nil && node.File == nil && !resuming[node.Name] &&
-			!settings.AcceptsLoss(s, node.Name) {
-			return &consumer.RenamedError{Source: node.Name, Old: p.Topic, New: cmp.Or(node.Topic, node.TopicPattern)}
+			!settings.AcceptsLoss(s, consent.Value(node.Name, edit)) {
+			topic := cmp.Or(node.Topic, node.TopicPattern)
+			return &consumer.RenamedError{Source: node.Name, Old: p.Topic, New: topic, Edit: edit}
 		}
 	}
-	if err := checkFillNames(s, resuming, positions); err != nil {
+	if err := checkFillNames(s, edit, resuming, positions); err != nil {
 		return err
 	}
-	return consumer.Renamed(ForConsumer(s, planned, positions), positions)
+	return consumer.Renamed(ForConsumer(s, edit, planned, positions), positions)
 }
 
 // CheckStoredNames makes the checks of CheckNames without asking the brokers. It assumes that the
 // topics of the positions exist.
-func CheckStoredNames(s *settings.Settings, positions []record.Position) error {
+func CheckStoredNames(s *settings.Settings, edit string, positions []record.Position) error {
 	plan, err := StoredPlan(s, positions, 1)
 	if err != nil {
 		return err
 	}
-	return CheckNames(s, plan.Sources, positions)
+	return CheckNames(s, edit, plan.Sources, positions)
 }
 
 // StoredPlan returns the plan of a job that continues from the positions, without asking brokers. It

@@ -68,7 +68,7 @@ func (s *Seeker) Apply(ctx context.Context, r Request) (Result, error) {
 // applies to no topic, such as one for a source that reads a file.
 func (s *Seeker) sourceOf(r Request) (*groupstart.Source, error) {
 	source := &groupstart.Source{
-		Name: r.Source, Start: topology.Start{Group: r.Group}, AcceptLoss: settings.AcceptsLoss(s.Settings, r.Source),
+		Name: r.Source, Start: topology.Start{Group: r.Group}, AcceptLoss: s.Settings.AcceptLoss,
 	}
 	var names []string
 	for _, planned := range s.Sources {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/weirstream/weir/tests/consenttest"
 	"github.com/weirstream/weir/tests/programs"
 )
 
@@ -97,7 +98,9 @@ func (j *job) drain() {
 // stallRollback returns to a script that would drop state, and then to the one that runs.
 func (j *job) stallRollback() {
 	j.sql = withColumn(j.sql, "MAX(amount) AS most")
-	j.upgrade("--set", "edit.args={--accept-nulls=totals}")
+	j.refused("pre-upgrade hooks failed", j.helm, j.chart("upgrade", "--reuse-values")...)
+	flag := consenttest.Flag(j.t, j.kubectl("logs", "job/orders-weir-check"), "--accept-nulls=totals")
+	j.upgrade("--set", "edit.args={"+flag+"}")
 	j.awaitRollout(deployment, 3)
 	j.wantSpread()
 

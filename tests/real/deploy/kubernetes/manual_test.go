@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/internal/testhook/testrun"
+	"github.com/weirstream/weir/tests/consenttest"
 	"github.com/weirstream/weir/tests/programs"
 )
 
@@ -84,12 +85,12 @@ func (s shell) follow(section string, indexes ...int) string {
 }
 
 // refuseUpgrade checks that the manual's upgrade fails, and that the log names the missing flag.
-func (s shell) refuseUpgrade() {
+func (s shell) refuseUpgrade() (flag string) {
 	s.t.Helper()
 	if out, err := s.prepare("Upgrade", 0).CombinedOutput(); err == nil {
 		s.t.Fatalf("the check has passed an edit that needs a flag:\n%s", out)
 	}
-	s.wantIn(s.follow("Upgrade", 1), "--accept-nulls=totals")
+	return consenttest.Flag(s.t, s.follow("Upgrade", 1), "--accept-nulls=totals")
 }
 
 // testManual follows the manual from the installation to the removal.
@@ -105,15 +106,18 @@ func testManual(n *namespace) {
 	s.follow("Upgrade", 0)
 	script = withColumn(script, "MAX(amount) AS most")
 	s.save("job.sql", script)
-	s.refuseUpgrade()
-	s.follow("Upgrade", 2)
+	flag := s.refuseUpgrade()
+	accept := s.prepare("Upgrade", 2) // the last argument has the commands, with the flag of an example
+	commands := &accept.Args[len(accept.Args)-1]
+	*commands = strings.Replace(*commands, consenttest.Flag(n.t, *commands, "--accept-nulls="), flag, 1)
+	programs.Output(n.t, accept)
 	s.save("job.sql", withColumn(script, "MIN(amount) AS least"))
 	s.refuseUpgrade() // --reuse-values keeps the flag, but it is spent
 
 	n.wantIn(s.follow("Rebuild", 0), "is requested")
 	traffic.awaitRows("the rebuild", func(_ string, row total) bool { return row.Least == 1 })
 	n.awaitRollout(deployment, 3)
-	if args := n.pods()[0].Spec.Containers[0].Args; slices.Contains(args, "--accept-nulls=totals") {
+	if args := n.pods()[0].Spec.Containers[0].Args; slices.Contains(args, flag) {
 		n.t.Errorf("a later upgrade has kept the flag: %q", args)
 	}
 

@@ -266,7 +266,8 @@ func testTwoClusters(t *testing.T, db anyDatabase) {
 	us := job(false).from("us", 2, 2)
 	us.partition, us.ends = 1, []int64{0, 0}
 	us.fails(other)
-	us.fails(`--accept-loss=out; if it is a copy, empty the table and run: DELETE FROM ` +
+	us.fails("--accept-loss=out@")
+	us.fails(`; if it is a copy, empty the table and run: DELETE FROM ` +
 		db.either(`"public"."weir_offsets"`, "`shop"))
 
 	job(true).from("us", 2, 2).add("", `{"n":2}`).succeeds()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/weirstream/weir/internal/contracts/consent"
 	"github.com/weirstream/weir/internal/remote/destination"
 	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 	"github.com/weirstream/weir/record"
@@ -101,7 +102,8 @@ func (s *Sink) chooseTopic(ctx context.Context, o offsets, p record.Position) (s
 	}
 	return "", fmt.Errorf("table %s has the records of a topic %s of another job or Kafka cluster (cluster ID %s); "+
 		"if this topic has other records, set %[7]s.several_clusters: true to add them; "+
-		"if it replaces that topic, which no job writes any more, restart with --accept-loss=%[2]s; "+
+		"if it replaces that topic, which no job writes any more, restart with --accept-loss=%[8]s; "+
 		"if it is a copy, empty the table and run: DELETE FROM %[4]s WHERE table_name = %s AND topic = %s",
-		o.of, p.Topic, cluster, o.shownName(), o.literal(o.of.Table), o.literal(name), s.dialect.section)
+		o.of, p.Topic, cluster, o.shownName(), o.literal(o.of.Table), o.literal(name), s.dialect.section,
+		consent.Replaced(p.Topic, p.TopicID))
 }
