@@ -83,6 +83,7 @@ func (j *Job) PlanUpgrade(ctx context.Context, version string) (u *Upgrade, err 
 	if silent != nil {
 		return nil, silent
 	}
+	u.checkDroppedDeletes(all[0].Revision)
 	u.startFrom(all)
 	return u, nil
 }

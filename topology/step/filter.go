@@ -6,7 +6,6 @@ import (
 
 	"github.com/weirstream/weir/internal/contracts/backfill"
 	"github.com/weirstream/weir/internal/report/columnerror"
-	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
@@ -39,7 +38,7 @@ func (f *Filter) Apply(_ *record.Batch, r *record.Record) (bool, error) {
 }
 
 // Rekey sets the key of records to the text of an expression: strings as they are, numbers as in
-// JSON. A null key is an error, except for a tombstone, which is dropped and counted.
+// JSON. A null key is an error, except for a tombstone, which is dropped unless Deletes is set.
 //
 // Numbers, objects and lists are written in canonical form, so that equal values give equal keys. The
 // exception is a legacy program, which is an expression that follows the rules of an earlier release.
@@ -47,12 +46,17 @@ func (f *Filter) Apply(_ *record.Batch, r *record.Record) (bool, error) {
 type Rekey struct {
 	Frame *expression.Frame
 	Key   *expression.Program
-	// Notices counts the dropped tombstones. It may be nil.
-	Notices *notice.Counters
+	// Deletes is true if the tombstones must reach a destination, whose rows they delete.
+	Deletes bool
 	buf     []byte
 }
 
 var errNoKey = errors.New("the key is null")
+
+// ErrKeylessTombstone is the error of a tombstone that cannot tell a destination which row to delete.
+var ErrKeylessTombstone = errors.New("a tombstone lacks the fields from which the key is computed, so its row would " +
+	"stay in the destination; compute the key from the record's key, give the source table: true, " +
+	"or, if tombstones must delete nothing, drop them first with filter: value != nil")
 
 // Apply implements Func.
 func (k *Rekey) Apply(b *record.Batch, r *record.Record) (bool, error) {
@@ -69,10 +73,8 @@ func (k *Rekey) Apply(b *record.Batch, r *record.Record) (bool, error) {
 	k.Frame.Load(r)
 	v, err := k.Key.Eval(k.Frame)
 	if r.Value == nil && (err != nil || v.IsNull()) {
-		if k.Notices.Count(notice.DeleteDropped) {
-			k.Notices.Keep(notice.DeleteDropped, notice.Example{
-				Source: r.Source, Partition: r.Partition, Offset: r.Offset, Text: "the key " + string(r.Key),
-			})
+		if k.Deletes {
+			return false, ErrKeylessTombstone
 		}
 		return false, nil // the tombstone lacks the fields of the new key
 	}

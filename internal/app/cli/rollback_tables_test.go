@@ -1,8 +1,14 @@
 package cli
 
 import (
+	"fmt"
+	"slices"
+	"strings"
 	"testing"
 	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/record"
 )
 
 // These tests roll back a job whose table could get other rows from the replay than it has now.
@@ -63,4 +69,31 @@ func TestARollbackPastACompactedLargeValueNeedsConsent(t *testing.T) {
 			r.want("1=1 2=5 3=1")
 		})
 	}
+}
+
+// Such a rollback runs no repair, and reads the input like any backlog. The job is down while the
+// topic grows, and so no checkpoint has the new partition.
+func TestARollbackOfUpsertsPastAddedPartitionsNeedsNoConsent(t *testing.T) {
+	r := newStockRigKeeping(t, 1, "fail", time.Hour)
+	r.tables = marketTables + strings.Replace(r.tables, "'kafka', 'topic' = 'stock', 'format' = 'debezium-json'",
+		"'upsert-kafka', 'topic' = 'stock', 'key.format' = 'json', 'value.format' = 'json'", 1)
+	tables := r.tables + "CREATE TABLE bills (id INT, n BIGINT) WITH ('connector' = 'kafka', 'topic' = 'bills', " +
+		"'format' = 'json');\nINSERT INTO bills SELECT b.id, price * %d FROM buys b " +
+		"JOIN stock FOR SYSTEM_TIME AS OF PROCTIME() s ON b.item = s.id;"
+	r.kafka.CreateExactTopic("bills", 1)
+	r.tables = fmt.Sprintf(tables, 1)
+	good := r.with()
+	r.deploy(good)
+	r.tables = fmt.Sprintf(tables, 2)
+	r.deploy(r.with())
+	r.kafka.Produce("stock", r.event(1, `{"id":1,"price":1}`))
+	r.awaitCommit(r.running, func(m *checkpoint.Manifest) bool {
+		return slices.ContainsFunc(m.Positions, func(p record.Position) bool { return p.Topic == "stock" && p.Offset > 0 })
+	})
+	r.crash()
+	r.kafka.AddPartitions("stock", 2)
+
+	finish := r.roll("rollback", good, "--yes")
+	r.run(good)
+	finish()
 }

@@ -219,9 +219,10 @@ func (s *Status) explainInputNotice(n Notice, cause notice.Cause, subject string
 	case notice.KeyShared:
 		return fmt.Sprintf("%s found %s with several rows, and passed on only the latest row of each. To keep all rows, "+
 			"add the columns that tell them apart to the key of the sink.", subject, counted(n.Count, "key"))
-	case notice.DeleteDropped:
-		return fmt.Sprintf("%s dropped %s, whose rows stay in the database. A tombstone has no fields; "+
-			"remove the sink's key, or compute it from the record's key.", subject, counted(n.Count, "tombstone"))
+	case notice.DeleteUnknown:
+		return fmt.Sprintf("%s did not pass on %s of a row that the job has never read. That is normal in a compacted "+
+			"topic, or if the row fails a filter. If another program has loaded such a row into the sink's table, "+
+			"delete it there.", subject, counted(n.Count, "delete"))
 	case notice.KeyMoved:
 		return fmt.Sprintf("%s read %s whose key is also in another partition, as happens after partitions are added. "+
 			"The later Kafka timestamp wins, so the clocks of the producers must agree.", subject, records)

@@ -130,6 +130,4 @@ var sqlNotices = map[notice.Cause]string{
 		"Check the names of the columns, or leave such records out with WHERE.",
 	notice.RankedAsText: `%[1]s ranks numbers as text, so "9" is greater than "10". ` +
 		`Give the column a numeric type, or use CAST.`,
-	notice.DeleteDropped: "%s dropped %s without a value, whose rows stay in the database. " +
-		"Such a tombstone lacks the columns of the PRIMARY KEY. Read the topic with 'upsert-kafka' to apply deletes.",
 }

@@ -91,9 +91,11 @@ const (
 	// KeyMoved counts the changes of a table without event time whose key has a stored row or
 	// tombstone from another partition. That happens after partitions are added to the topic.
 	KeyMoved
-	// DeleteDropped counts the tombstones that an upserting sink has dropped, because they lack the
-	// fields from which its key is computed.
+	// DeleteDropped is counted only by earlier releases, for the tombstones that lack the fields from
+	// which the key of an upserting sink is computed.
 	DeleteDropped
+	// DeleteUnknown counts the deletes of keys that a table has never had, if a sink does not get them.
+	DeleteUnknown
 	// FieldNulled counts the records in which a source replaced a field by null.
 	FieldNulled
 	// KafkaKeyKept is for a table that stores its rows under their Kafka keys, although it declares
@@ -155,6 +157,7 @@ var names = [causes]string{
 	PercentileRounded: "percentile_rounded", EncodingInDoubt: "encoding_in_doubt",
 	LeftBeforeMatch: "left_before_match", RightBeforeMatch: "right_before_match", FirstMatch: "first_match",
 	KeyMoved: "key_moved", MatchCut: "match_cut", FieldNulled: "field_nulled", KafkaKeyKept: "kafka_key_kept",
+	DeleteUnknown: "delete_unknown",
 	DeleteDropped: "delete_dropped", KeyShared: "key_shared", VersionExpired: "version_expired",
 	TableBehind: "table_behind", DeletionForgotten: "deletion_forgotten",
 	DelayedJoined: "delayed_joined", ClockSkew: "clock_skew", HistoryMixed: "history_mixed",

@@ -23,6 +23,9 @@ var effects = [causes]Effect{
 	Unmatched: Intended, UnmatchedKept: Intended, TopCut: Intended, FailedInCopy: Intended,
 	PercentileRounded: Intended, NullDropped: Intended, StarUnmatched: Intended,
 
+	// A compacted topic has tombstones whose rows are gone.
+	DeleteUnknown: Intended,
+
 	UnsettledHeld: Passing, UnsettledWritten: Passing, SplitByTTL: Passing, SplitByQuiet: Passing, ErrorReplaced: Passing,
 
 	Disorder: Suspect, FastClock: Suspect, Idleness: Suspect, Added: Suspect, Restored: Suspect,

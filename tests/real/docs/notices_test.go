@@ -68,7 +68,8 @@ var noticePages = map[notice.Cause]string{
 	notice.NullKeyPart:       "../sql/totals-and-rankings.md#deduplication",
 	notice.RankedAsText:      "../sql/totals-and-rankings.md#rankings",
 	notice.KeyMoved:          "joins.md#a-key-in-several-partitions",
-	notice.DeleteDropped:     "../connectors/jdbc.md#deletes-that-do-not-arrive",
+	notice.DeleteDropped:     "../yaml/pipelines.md#sources-and-sinks",
+	notice.DeleteUnknown:     "joins.md#deletes-of-rows-that-the-job-has-never-read",
 	notice.FieldNulled:       "../connectors/formats.md#ignoring-parse-errors",
 	notice.KafkaKeyKept:      "schemas.md#the-key-of-a-row",
 	notice.KeyShared:         "../sql/changing-results.md#any-key",
@@ -94,6 +95,8 @@ var noticeRemarks = map[notice.Cause]string{
 	notice.Unmatched: "In a join of two streams, a running job counts unmatched records only on a side that the join " +
 		"emits. Counting the others would cost a write for each match.",
 	notice.ClockSkew: "Only instances of earlier releases count this cause.",
+	notice.DeleteDropped: "Only earlier releases count this cause, for a tombstone that lacks the fields of a " +
+		"sink's key.",
 }
 
 var noticeEffects = map[notice.Effect]string{
@@ -174,5 +177,5 @@ func noticeMessage(cause notice.Cause, isSQL bool) string {
 // sourceCauses are counted by a source, like the delays.
 var sourceCauses = []notice.Cause{
 	notice.Epoch, notice.EncodingInDoubt, notice.TimeReplaced, notice.FutureTime, notice.KeyMoved, notice.FieldNulled,
-	notice.KafkaKeyKept, notice.TableBehind,
+	notice.KafkaKeyKept, notice.TableBehind, notice.DeleteUnknown,
 }

@@ -84,6 +84,20 @@ func (e *Event) Before(columns *lazyjson.Finder, values [][]byte) error {
 	return nil
 }
 
+// OldRow appends the old row of the last event to dst, with converted values. It reports false if
+// the event has none, or if a value does not fit its type. A placeholder stays in the row.
+func (u *Unwrapper) OldRow(dst []byte) (row []byte, ok bool) {
+	e := &u.event
+	if isNull(e.before) || e.before[0] != '{' {
+		return dst, false
+	}
+	// Unchanged must go on describing the new row.
+	unchanged := len(u.unchanged)
+	row, err := u.rebuildRow(dst, e.before, e.converter)
+	u.unchanged = u.unchanged[:unchanged]
+	return row, err == nil
+}
+
 // Source returns the member source of the event as JSON, or nil.
 func (e *Event) Source() []byte { return e.source }
 

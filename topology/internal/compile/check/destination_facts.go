@@ -22,16 +22,7 @@ import (
 // describeSink returns what a destination may know of a sink. valid is true if the sink has compiled.
 func (c *compilation) describeSink(sink *dag.SinkNode, valid bool) *kind.Sink {
 	s := &kind.Sink{Name: sink.Name, Topic: sink.Topic, FormatName: sink.FormatName(), Encoding: sink.Encoding}
-	// A destination calls KeysDelete if tombstones are meant to delete its rows. A step that
-	// computes the sink's key then counts the tombstones that it drops, because the destination
-	// misses those deletes.
-	s.KeysDelete = func() {
-		for _, in := range sink.Inputs {
-			if in.Key != nil {
-				in.Key.Deletes = true
-			}
-		}
-	}
+	s.KeysDelete = func() { requireKeysOfDeletes(c.graph, sink) }
 
 	for i, in := range sink.Inputs {
 		input := kind.Input{Rekeyed: in.Key != nil, Shape: in.Shape, Format: in.Format}

@@ -17,6 +17,7 @@ import (
 // needs. In a source node, Demand has the needs of all readers downstream, and Rows is nil unless
 // the source stores a table.
 func followChangeEvents(g *dag.Graph) {
+	copies := g.FindCopies()
 	for i := range g.Sources {
 		s := &g.Sources[i]
 		if !s.Decoding.FromDebezium() {
@@ -27,6 +28,9 @@ func followChangeEvents(g *dag.Graph) {
 		// dag/versions.go).
 		s.Decoding.KeepsRows, s.Decoding.NeedsDeletes = s.Rows != nil, s.Demand.TableDeletes || s.Demand.SinkDeletes
 		s.Decoding.DatesDeletes = s.Decoding.IsTable() && s.DatesDeletes()
+		if columns, filtered := copies.Filtered[s.Name]; filtered && s.Decoding.IsTable() {
+			s.Decoding.TellDeletedRows(columns)
+		}
 
 		// beforeTable has the columns that are read before the table: those of the key and the
 		// event time.

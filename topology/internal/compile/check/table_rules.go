@@ -53,10 +53,16 @@ func (c *compilation) sourceTable(path string, s written.SourceSpec, node *dag.S
 		// dag/versions.go. With ctx.Immediate, the step applies changes without waiting for the
 		// watermark. It then needs no versions, because an as-of join needs the order of time, and
 		// so reads a second, sorted run of this step (dag/sorted_copy.go).
-		return stage.NewSourceRows(ctx, stage.SourceOptions{
+		options := stage.SourceOptions{
 			Disorder: disorder, Arrival: ctx.Immediate || !source.Demand.History,
 			Versions: source.Versions && !ctx.Immediate, DatedDeletes: source.DatesDeletes(),
-		})
+		}
+		// No sink reads a sorted copy. A repair must not repeat an old delete, because another program
+		// may have written the row since.
+		if isSortedCopy := source.Pace.Copied && !ctx.Immediate; !isSortedCopy && !ctx.Replays {
+			options.Unknown = graph.UnknownDeletions(name)
+		}
+		return stage.NewSourceRows(ctx, options)
 	})
 	node.Rows.Squeezes, node.Shape.Table = true, true
 }

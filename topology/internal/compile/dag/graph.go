@@ -343,8 +343,8 @@ type KeyChange struct {
 	Program *expression.Program
 	// Carry is nil unless the former key becomes a column.
 	Carry *KeyCarry
-	// Deletes is true if tombstones are meant to delete rows of a destination. The step then counts
-	// each tombstone that it drops in a notice, because the destination misses that delete.
+	// Deletes is true if tombstones are meant to delete rows of a destination. A tombstone that
+	// gets no key is then a record error.
 	Deletes bool
 	// Tagging attaches what last_row needs to pick the latest row; see check/dates.go.
 	Tagging latest.Tagging

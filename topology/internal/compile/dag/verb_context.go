@@ -200,11 +200,7 @@ func (ctx *OperatorContext) openTable(kind string, specs []verb.TableSpec, name 
 // (carry.go). Tagging attaches what last_row needs to pick the latest row (check/dates.go).
 func (k *KeyChange) Build(ctx OperatorContext) (Operator, error) {
 	f := NewFrame(k.Scope, ctx)
-	rekey := &step.Rekey{Frame: f, Key: ctx.setup.KeyRules.Program(k.Program)}
-	// The step counts the tombstones that it drops, because a destination misses those deletes.
-	if k.Deletes {
-		rekey.Notices = ctx.Notices
-	}
+	rekey := &step.Rekey{Frame: f, Key: ctx.setup.KeyRules.Program(k.Program), Deletes: k.Deletes}
 	return ctx.each(k.Tagging.Around(k.Carry.around(ctx.pruning(rekey), f)), f), nil
 }
 

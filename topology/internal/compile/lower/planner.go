@@ -75,6 +75,7 @@ func (p *planner) layOut() {
 		p.keepFormer = netting.KeepFormerRows(p.graph, p.plan.Shortcuts())
 	}
 
+	p.copies = p.graph.FindCopies()
 	p.chain("sources")
 	p.sources()
 	p.operators()
@@ -173,6 +174,8 @@ type planner struct {
 	rejects []rejecting
 	// refusals are the streams that reach an output, whose topic may refuse a record.
 	refusals []refusing
+	// copies tells which streams carry the deletions of unknown keys; see copies.go.
+	copies dag.Copies
 	// full is false for a basic plan; see topology.NewBasicPlan.
 	full bool
 	// These are the decisions of package netting. netted has the sinks that write net changes.
@@ -212,6 +215,8 @@ type stream struct {
 	shape   format.Shape
 	// made is true if an operator wrote some or all of the values, rather than a topic's producer.
 	made bool
+	// unknownDeletions is true if the changes include the deletions of unknown keys; see copies.go.
+	unknownDeletions bool
 	// partial is a text such as " with the fields [id] of orders" if a source has decoded only
 	// those. It goes into Step.Takes, so that no step which needs more fields gets such in-flight
 	// records.
@@ -345,6 +350,7 @@ func (p *planner) operator(o *dag.OperatorNode) {
 	out := p.append(all, p.verbStep(o, verbValidation))
 	p.rejects[len(p.rejects)-1].describeVerb(o)
 	p.mergeVerb(o)
+	out.unknownDeletions = all.unknownDeletions && p.copies.Streams[o.Name]
 	// Once a verb has written its own values, it no longer matters which fields the source has
 	// decoded (partial).
 	out.shape, out.made = o.Out, all.made || !o.Compiled.PassesValues

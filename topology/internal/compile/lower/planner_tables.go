@@ -43,7 +43,11 @@ func (p *planner) tagInput(o *dag.OperatorNode, i int, s *stream) *stream {
 // as an as-of join needs them. The two differ only with time.versions: event_time; see
 // dag/versions.go. read then adds the step NAME.read.FROM, which selects one kind.
 func (p *planner) read(name, from string, versions bool) *stream {
-	s := p.input(from)
+	return p.selectVersions(name, from, p.withoutUnknownDeletions(from, p.input(from)), versions)
+}
+
+// selectVersions is read for the stream s, which is called from.
+func (p *planner) selectVersions(name, from string, s *stream, versions bool) *stream {
 	if !p.graph.HasVersions(from) {
 		return s
 	}
@@ -75,14 +79,19 @@ func overTable(adapt tableAdapter, build dag.Builder) dag.Builder {
 	}
 }
 
-// verbOverTable is overTable with two settings for the verb of o. With keepsFormer, the former
+// verbOverTable is overTable with three settings for the verb of o. With keepsFormer, the former
 // result of a row that now fails stays until the checkpoint. With dropsNulls, o filters for a NOT
-// NULL column, and the job counts the rows that it drops.
+// NULL column, and the job counts the rows that it drops. With copies, it passes on the deletions
+// of unknown keys.
 func (p *planner) verbOverTable(o *dag.OperatorNode, adapt tableAdapter, build dag.Builder) dag.Builder {
 	keepsFormer, dropsNulls := p.keepFormer[o.Name], slices.Contains(p.graph.NullFilters, o.Name)
+	copies := p.copies.Streams[o.Name]
 	return func(ctx dag.OperatorContext) (dag.Operator, error) {
 		errs := rowErrors(&ctx)
 		errs.KeepsFormer = keepsFormer
+		if copies {
+			errs.Copying = &change.Copying{Filters: o.Compiled.Traits.Filters, Notices: ctx.Notices}
+		}
 		if dropsNulls {
 			errs.Filtered = countNulls(ctx.Notices)
 		}

@@ -60,6 +60,7 @@ func (p *planner) sourceSteps(node *dag.SourceNode) {
 		p.streams[node.Name] = out
 	}
 	p.withCopy(node.Name, finish, finish)
+	p.streams[node.Name].unknownDeletions = p.copies.Streams[node.Name]
 }
 
 // stage moves s to the subtasks of its keys, and adds a stage of the source or operator called

@@ -25,7 +25,11 @@ import (
 // because one subtask has all changes of a row.
 func (p *planner) sinkChanges(k *dag.SinkNode, from string) *stream {
 	name := inputName(k, from)
-	s := p.read("sink."+name, from, false)
+	s := p.input(from)
+	if !p.graph.IsCopy(k, from) {
+		s = p.withoutUnknownDeletions(from, s)
+	}
+	s = p.selectVersions("sink."+name, from, s, false)
 	if k.AwaitsMoves || k.Encoding.NetChanges && s.shape.Table && !p.isNet(from) {
 		return p.net(name, k, s)
 	}
@@ -69,12 +73,12 @@ func (p *planner) net(name string, k *dag.SinkNode, s *stream) *stream {
 		newStep, does = netchange.NewMoves, "hold the deletion of a row that moves until it returns"
 	}
 
-	plan, table := p.plan, s.shape.Table
+	plan, table, adopts := p.plan, s.shape.Table, s.unknownDeletions && dag.DecodesKeys(k)
 	build := func(ctx dag.OperatorContext) (dag.Operator, error) {
 		spill, err := ctx.State("held")
 		return newStep(netchange.Options{
 			Table: table, Backfills: plan.Backfill != nil, Sources: ctx.Sources,
-			OutputsAhead: plan.OutputsAhead, Routed: k.Route != nil,
+			OutputsAhead: plan.OutputsAhead, Routed: k.Route != nil, AdoptsRows: adopts,
 			Spill: spill, SpillGroup: firstGroup(ctx),
 		}), err
 	}

@@ -21,6 +21,7 @@ import (
 	"sync/atomic"
 
 	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/facts/needed"
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/formats/schema/dbcolumn"
 	"github.com/weirstream/weir/internal/formats/schema/envelope"
@@ -100,6 +101,8 @@ type Source struct {
 
 	// primaryKey has the columns of primary_key, sorted. It is nil without that option.
 	primaryKey rowkey.Columns
+	// filtered is nil unless TellDeletedRows has set it.
+	filtered *needed.Columns
 	// typedKey is nil without key_type.
 	typedKey *sqleval.KeyReader
 

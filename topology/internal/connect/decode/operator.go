@@ -180,14 +180,14 @@ func (o *Operator) Apply(b *record.Batch, r *record.Record) (keep bool, err erro
 	if err != nil {
 		return false, err
 	}
-	if value == nil {
-		o.dateDelete(r)
-	}
-	r.Key, r.Value = key, value
 	o.setHeaders(r)
-	if value != nil {
+	if value == nil {
+		o.attachDeletedRow(b, r)
+		o.dateDelete(r)
+	} else {
 		o.markUnchanged(b, r)
 	}
+	r.Key, r.Value = key, value
 	return true, nil
 }
 

@@ -65,12 +65,12 @@ func (s *Source) primaryKeyIn(t *schema.Type) *schema.Type {
 }
 
 // envelopeFields lists the top-level fields of the envelope that must be decoded. A primary key
-// also needs the old row (before), to find the key that an event deletes. The field "source" has
-// the attributes of an event, and the time of the change, which DatesDeletes uses as the timestamp
-// of a tombstone.
+// also needs the old row (before), to find the key that an event deletes, and so does
+// TellDeletedRows. The field "source" has the attributes of an event, and the time of the change,
+// which DatesDeletes uses as the timestamp of a tombstone.
 func (s *Source) envelopeFields() []string {
 	fields := envelope.Fields(s.Envelope)
-	if s.primaryKey != nil {
+	if s.primaryKey != nil || s.filtered != nil {
 		fields = append(fields, "before")
 	}
 	if s.DatesDeletes || slices.ContainsFunc(s.metadata.attributes, isOfEvent) {

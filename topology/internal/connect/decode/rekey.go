@@ -105,6 +105,7 @@ func (k *rekeyer) apply(
 	}
 	switch {
 	case newKey == nil:
+		o.attachDeletedRow(b, r)
 		k.setKey(o, b, r, oldKey, deletion)
 		o.dateDelete(r)
 	// The row is new under this key: it was inserted, or an update has moved it here.
@@ -128,6 +129,7 @@ func (k *rekeyer) eventOf(o *Operator, r *record.Record) *envelope.Event {
 // addDelete puts a tombstone for the old key of an update before the next kept record.
 func (k *rekeyer) addDelete(o *Operator, b *record.Batch, update record.Record, key []byte, kind rowkey.Kind) {
 	o.setHeaders(&update)
+	o.attachDeletedRow(b, &update)
 	k.setKey(o, b, &update, key, kind)
 	o.dateDelete(&update)
 

@@ -167,10 +167,7 @@ func (k *rowKeys) build(b *record.Batch) (_ []byte, err error) {
 // key lacks some columns of the primary key, and all of those have such a value.
 func (k *rowKeys) blank() bool {
 	for i, value := range k.values {
-		// Without the epoch's date, a substitute has only zeros and the punctuation of numbers and
-		// times.
-		rest := bytes.TrimPrefix(value, []byte(`"1970-01-01`))
-		if k.inKey[i] == nil && string(value) != "false" && len(bytes.Trim(rest, `"0.:-TZ`)) > 0 {
+		if k.inKey[i] == nil && !isBlank(value) {
 			return false
 		}
 	}

@@ -19,9 +19,8 @@ type Sink struct {
 	Inputs     []Input
 	// Types is nil if the rest of the sink has an error.
 	Types *Types
-	// KeysDelete is called by a destination that deletes a row when a tombstone has its key. If the
-	// sink sets a new key and must drop a tombstone, the destination misses that delete, so the job
-	// then counts such tombstones.
+	// KeysDelete is called by a destination that deletes a row when a tombstone has its key. A
+	// tombstone that gets no key on its way to the sink is then a record error.
 	KeysDelete func()
 }
 

@@ -57,6 +57,8 @@ type Errors struct {
 	// Filtered, unless it is nil, gets each change whose new row has neither a result nor an error.
 	// The planner uses it to count the rows that the filter for a NOT NULL column drops.
 	Filtered func(*record.Record)
+	// Copying is nil unless the operator passes unknown deletions on; see unknown.go.
+	Copying *Copying
 }
 
 // lifted applies an operator to both rows of each change.
@@ -112,7 +114,7 @@ func (l *lifted) build(errs Errors, build func(step.Reject) (verb.Operator, erro
 			return err
 		}
 
-		if !IsFinal(change.Value) {
+		if before != nil && !IsFinal(change.Value) {
 			errs.Failing.Retract(change, failing.ID{Key: change.Key, Row: before})
 		}
 		return nil
@@ -163,6 +165,9 @@ func (l *lifted) change(b *record.Batch, r *record.Record) error {
 	}
 	if IsFinal(r.Value) {
 		return l.final(b, r, before)
+	}
+	if l.errs.Copying != nil && IsUnknownDeletion(r) {
+		return l.passUnknown(b, r)
 	}
 
 	was, err := l.row(b, r, before, true)

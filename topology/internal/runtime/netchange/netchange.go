@@ -41,6 +41,9 @@ type Options struct {
 	// OutputsAhead is true if the topic may have rows from a checkpoint that has failed or was
 	// rolled back. A change is then written even if its old and its new row are equal.
 	OutputsAhead bool
+	// AdoptsRows is true for the copy of a source in a table that another program may have loaded. A
+	// row that comes and goes between two barriers is then deleted, because the table may have had it.
+	AdoptsRows bool
 	// Routed is true if each row of the table chooses its topic. Some changes of a key must then
 	// not be merged; see combine.
 	Routed bool
@@ -137,8 +140,9 @@ func (o *operator) merge(b *record.Batch, r *record.Record) error {
 func (o *operator) combine(b *record.Batch, at *slot, r *record.Record) (when byte, err error) {
 	when = ifChanged
 	// The topic may have another row than the old row of r: one from a failed checkpoint, or one
-	// that a scanned row replaces. The change must then be written even if it has no net effect.
-	if o.opts.OutputsAhead || o.opts.Backfills && r.Source < 0 {
+	// that a scanned row replaces, or one that the job has never seen. The change must then be
+	// written even if it has no net effect.
+	if o.opts.OutputsAhead || o.opts.Backfills && r.Source < 0 || change.IsUnknownDeletion(r) {
 		when = always
 	}
 	earlier := at.value
@@ -209,7 +213,8 @@ func (o *operator) release(b *record.Batch, key, held []byte) error {
 		return err
 	}
 	if held[groupBytes] == ifChanged {
-		if before, after, err := change.Rows(r.Value); err != nil || change.Same(before, after) {
+		before, after, err := change.Rows(r.Value)
+		if err != nil || change.Same(before, after) && (after != nil || !o.opts.AdoptsRows) {
 			return err
 		}
 	}

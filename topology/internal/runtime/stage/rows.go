@@ -261,6 +261,8 @@ type rows struct {
 	topicTags []int64
 	// deleted has the recent deletions of a source without event time.
 	deleted deletions
+	// unknown is zero unless the stage follows a source.
+	unknown UnknownDeletions
 	// kept is nil unless the stage follows a source.
 	kept *keptDeletions
 	buf  []byte
@@ -275,7 +277,7 @@ type rows struct {
 // NewRows returns the operator of the stage Rows after an operator.
 func NewRows(ctx *verb.Context) (verb.Operator, error) { return newRows(ctx, &rows{}) }
 
-// SourceOptions describe the table of a source with event time.
+// SourceOptions describe the table of a source. All but Unknown apply only with event time.
 type SourceOptions struct {
 	// Disorder is how far the watermark stays behind the event times of the source.
 	Disorder time.Duration
@@ -288,13 +290,15 @@ type SourceOptions struct {
 	// long after the changes that follow it. Its record.Record.Timestamp then tells how far the
 	// event times of its partition had got.
 	DatedDeletes bool
+	// Unknown tells what becomes of the deletion of a key that the table has never had.
+	Unknown UnknownDeletions
 }
 
 // NewSourceRows returns the operator of the stage Rows after a source.
 func NewSourceRows(ctx *verb.Context, o SourceOptions) (verb.Operator, error) {
 	h := &rows{
 		byOffset: ctx.Timed, arrival: ctx.Timed && o.Arrival, ofSource: true, topicTags: topicTags(ctx),
-		versions: o.Versions, datedDeletes: o.DatedDeletes,
+		versions: o.Versions, datedDeletes: o.DatedDeletes, unknown: o.Unknown,
 	}
 	if ctx.Prune != nil {
 		h.prune = func(b *record.Batch, r *record.Record) {
@@ -391,8 +395,12 @@ func (h *rows) apply(c *keyed.Call, r *record.Record, s *storedRow, last bool) e
 	case !h.ofSource:
 		s.row, s.version = r.Value, noVersion
 	default:
+		apply := (*rows).applyFromSource
+		if r.Value == nil {
+			apply = (*rows).applyTombstone
+		}
 		// A rejected change may be the last of a step, which must still end.
-		if cause := h.applyFromSource(c, r, s); cause != nil {
+		if cause := apply(h, c, r, s); cause != nil {
 			if err := step.Refuse(h.reject, r, cause); err != nil {
 				return step.Fatal(err)
 			}
