@@ -115,7 +115,7 @@ func (f *follower) keep(ctx context.Context, ahead int64) {
 	}
 	note := copyNote{Header: r.header(k.cut.Checkpoint), Indexes: indexesOf(k.def), Swept: r.expiry.swept}
 	note.Scope = snapshotScope(k.def, k.cut)
-	if note.Scope == "" || r.torn || r.malformed > 0 || r.lacksTrimmed(*f.retention.Load()) {
+	if note.Scope == "" || r.torn || r.hasMalformed() || r.lacksTrimmed(*f.retention.Load()) {
 		return
 	}
 

@@ -61,9 +61,11 @@ type replica struct {
 	markers markers
 	// lag is the compaction lag of the topic when the replica began.
 	lag scan.Lag
-	// malformed counts the records that are no rows. firstMalformed is the place of the first.
+	// malformed counts the records whose keys cannot be decoded, and that are thus no rows.
+	// firstMalformed is the place of the first. undecoded has the keys of the other malformed records.
 	malformed      int64
 	firstMalformed string
+	undecoded      Undecoded
 	// record is scratch memory.
 	record record.Record
 }
@@ -168,8 +170,9 @@ func (r *replica) decodeAll(ctx context.Context, records []*scan.Record) ([]inde
 	for i, fetched := range records {
 		r.index.Pace() // lets waiting readers of the view run
 		change, err := r.decode(decoding, fetched)
+		malformedAt := ""
 		if errors.Is(err, viewdef.ErrMalformed) {
-			r.skip(fetched, err)
+			malformedAt = r.noteMalformed(fetched, change, err)
 			// The key's row is deleted. Compaction will remove its former record, so a replica that
 			// loads later would not have that row either.
 			change.Row = nil
@@ -181,6 +184,7 @@ func (r *replica) decodeAll(ctx context.Context, records []*scan.Record) ([]inde
 		if change.Key != nil {
 			start := len(keys)
 			keys = r.view.Schema.AppendKey(keys, change.Key)
+			r.undecoded.note(keys[start:], malformedAt)
 			row := r.admit(change.Row, fetched.Timestamp)
 			writes = append(writes, index.Write{Key: keys[start:], Row: row})
 		}
@@ -224,15 +228,20 @@ func (r *replica) decode(ctx context.Context, fetched *scan.Record) (viewdef.Cha
 	return r.decoder.Decode(ctx, &r.record)
 }
 
-// skip counts a record that cannot be decoded. Only the log gets the cause, which may quote the
-// record.
-func (r *replica) skip(fetched *scan.Record, cause error) {
-	if r.malformed == 0 {
-		r.firstMalformed = fmt.Sprintf("%s/%d/%d", r.topic.Name, fetched.Partition, fetched.Offset)
-		r.logger.Warn("a view skips the records that it cannot decode", "first", r.firstMalformed, "error", cause)
+// noteMalformed returns the place of a record that cannot be decoded, and counts it if it has no key.
+// Only the log gets the cause, which may quote the record.
+func (r *replica) noteMalformed(fetched *scan.Record, change viewdef.Change, cause error) (place string) {
+	place = fmt.Sprintf("%s/%d/%d", r.topic.Name, fetched.Partition, fetched.Offset)
+	if !r.hasMalformed() {
+		r.logger.Warn("a view cannot decode a record of its topic", "record", place, "error", cause)
 	}
-	r.malformed++
+	if change.Key == nil {
+		r.malformed, r.firstMalformed = r.malformed+1, cmp.Or(r.firstMalformed, place)
+	}
+	return place
 }
+
+func (r *replica) hasMalformed() bool { return r.malformed > 0 || !r.undecoded.isEmpty() }
 
 // lacksTrimmed reports whether Kafka may have deleted rows of the view before the replica could read
 // them. A trim is harmless if Kafka deletes only by time, and only rows that have expired anyway.
@@ -240,20 +249,26 @@ func (r *replica) lacksTrimmed(kept topicRetention) bool {
 	return r.gaps.trimmed && (kept.Bytes > 0 || !kept.outlasts(&r.expiry))
 }
 
+const newTopicRemedy = "give the view a new topic with cleanup.policy=compact, " +
+	"and check with weir plan that it is filled"
+
 // incomplete returns the reasons why the rows may differ from the job's results, or "".
 func (r *replica) incomplete(cut commits.Cut, revisions []string, kept topicRetention) string {
-	const remedy = "give the view a new topic with cleanup.policy=compact, and check with weir plan that it is filled"
 	var reasons []string
 	if r.lacksTrimmed(kept) {
-		reasons = append(reasons, "Kafka has deleted the start of topic "+r.topic.Name+", so rows may be missing: "+remedy)
+		reasons = append(reasons, "Kafka has deleted the start of topic "+r.topic.Name+", so rows may be missing: "+
+			newTopicRemedy)
 	}
 	if cut.Rekeyed {
 		reasons = append(reasons, "the format or the partitions of the keys in topic "+r.topic.Name+" have changed, "+
-			"so rows may be outdated or missing: "+remedy)
+			"so rows may be outdated or missing: "+newTopicRemedy)
 	}
 	if r.malformed > 0 {
-		reasons = append(reasons, fmt.Sprintf("records that cannot be decoded are skipped (%d, the first at %s)",
+		reasons = append(reasons, fmt.Sprintf("records whose keys cannot be decoded are skipped (%d, the first at %s)",
 			r.malformed, r.firstMalformed))
+	}
+	if err := r.undecoded.CheckAll(); err != nil {
+		reasons = append(reasons, err.Error())
 	}
 	if !slices.Contains(revisions, cut.Written.Revision) {
 		reasons = append(reasons, "the checkpoint is from another revision of the pipeline than this instance has, "+

@@ -39,6 +39,8 @@ type Version struct {
 	Rows *index.Snapshot
 	// Incomplete tells why the rows may differ from the job's results, or is empty.
 	Incomplete string
+	// Undecoded has the keys that Rows lacks, although they may have a row.
+	Undecoded Undecoded
 	// log has the latest changes of the rows, for Since.
 	log *changelog
 	// header is for a snapshot of this version. The saver adds its Scope.

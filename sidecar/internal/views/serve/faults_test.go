@@ -134,7 +134,7 @@ func TestATrimCausesALoadOnlyIfItMayHideARecord(t *testing.T) {
 func TestADamagedTopicIsReported(t *testing.T) {
 	j := newJob(t)
 	j.commit(row{ID: "a", N: 1}, row{ID: "xx", N: 1})
-	j.kafka.Produce(j.topic, kafkatest.Record{Key: []byte("xx"), Value: []byte("{")})
+	j.kafka.Produce(j.topic, kafkatest.Record{Value: []byte("{")})
 	m := j.commit(row{ID: "b", N: 1})
 	m.Written.Topics[0].Rekeyed = 1
 	m.Written.Revision = "former"
@@ -144,11 +144,32 @@ func TestADamagedTopicIsReported(t *testing.T) {
 
 	in := j.instance()
 	got := in.reach(m)
-	wantRows(t, got.Rows, row{ID: "b", N: 1})
+	wantRows(t, got.Rows, row{ID: "b", N: 1}, row{ID: "xx", N: 1})
 	for _, part := range []string{"deleted the start", "partitions of the keys", j.topic + "/0/2", "another revision"} {
 		if !strings.Contains(got.Incomplete, part) || !strings.Contains(fmt.Sprint(in.Warnings()), part) {
 			t.Errorf("%q and %q must have %q", got.Incomplete, in.Warnings(), part)
 		}
+	}
+}
+
+func TestARowThatCannotBeDecodedIsNotServedAsMissing(t *testing.T) {
+	j := newJob(t)
+	in := j.instance()
+	in.reach(j.commit(row{ID: "a", N: 1}, row{ID: "xx", N: 1}))
+	j.kafka.Produce(j.topic, kafkatest.Record{Key: []byte("xx"), Value: []byte("{")})
+	in.known.Store(j.commit(row{ID: "b", N: 1}))
+	in.eventually("/v/b", `"n":1`)
+
+	for _, target := range []string{"/v/xx", "/v", "/v?n=1"} {
+		in.expect(target, 503, "cannot be decoded, so the row of its key is unknown; write a valid record or a tombstone")
+	}
+	in.expect("/v/a", 200, `"n":1`)
+
+	j.kafka.Produce(j.topic, kafkatest.Record{Key: []byte("xx")})
+	got := in.reach(j.commit(row{ID: "b", N: 2}))
+	wantRows(t, got.Rows, row{ID: "a", N: 1}, row{ID: "b", N: 2})
+	if got.Incomplete != "" {
+		t.Errorf("the view stays incomplete: %s", got.Incomplete)
 	}
 }
 

@@ -51,6 +51,9 @@ type decoder struct{}
 
 func (decoder) Decode(_ context.Context, r *record.Record) (viewdef.Change, error) {
 	key, err := json.Marshal(string(r.Key))
+	if r.Key == nil {
+		return viewdef.Change{}, viewdef.ErrMalformed
+	}
 	if r.Value != nil && !json.Valid(r.Value) {
 		err = viewdef.ErrMalformed
 	}

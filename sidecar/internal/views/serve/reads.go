@@ -30,12 +30,28 @@ func (s *Server) get(w http.ResponseWriter, q *request, segments []string) error
 		return err
 	}
 	defer a.Rows.Release()
-	row, err := a.Rows.Get(key)
+	row, err := a.row(key)
 	if err != nil {
 		return err
 	}
 	body := appendValue(append(s.head(q.view, a), `,"row":`...), row)
 	send(w, append(body, '}'))
+	return nil
+}
+
+// row returns the row of a key, or nil. It refuses a key whose row is unknown.
+func (a *answer) row(key query.Key) ([]byte, error) {
+	if err := a.Undecoded.Check(key); err != nil {
+		return nil, refuse(unavailable, "%v", err)
+	}
+	return a.Rows.Get(key)
+}
+
+// checkAllRows refuses a read by a filter while any row is unknown, because that row may match.
+func (a *answer) checkAllRows() error {
+	if err := a.Undecoded.CheckAll(); err != nil {
+		return refuse(unavailable, "%v", err)
+	}
 	return nil
 }
 
@@ -65,7 +81,7 @@ func (s *Server) getMany(w http.ResponseWriter, q *request) error {
 		if bytes > maxReplyBytes {
 			return refuse(tooLarge, "the first %d rows exceed %d MiB; ask for fewer keys", i, maxReplyBytes>>20)
 		}
-		if rows[i], err = a.Rows.Get(key); err != nil {
+		if rows[i], err = a.row(key); err != nil {
 			return err
 		}
 		bytes += len(rows[i])
@@ -137,6 +153,9 @@ func (s *Server) list(w http.ResponseWriter, q *request) error {
 		return err
 	}
 	defer a.Rows.Release()
+	if err := a.checkAllRows(); err != nil {
+		return err
+	}
 	if err := s.takeReplySlot(q.Context()); err != nil {
 		return err
 	}

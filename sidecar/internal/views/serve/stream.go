@@ -47,6 +47,10 @@ func (s *Server) follow(w http.ResponseWriter, q *request) error {
 	if err != nil {
 		return err
 	}
+	if err := a.checkAllRows(); err != nil {
+		a.Rows.Release()
+		return err
+	}
 
 	q.view.streams.Add(1)
 	defer q.view.streams.Add(-1)
@@ -68,7 +72,7 @@ func (s *Server) follow(w http.ResponseWriter, q *request) error {
 
 // next waits until the view has a newer version than the one last sent, and acquires it. It returns
 // the zero answer if the stream must end. That is so if the client has left, the server stops, the
-// view has no version, or the client should move to another instance (behind.go).
+// view has no version or an unknown row, or the client should move to another instance (behind.go).
 func (t *stream) next(sent *follow.Version) answer {
 	for t.open() {
 		state := t.request.view.State()
@@ -85,12 +89,18 @@ func (t *stream) next(sent *follow.Version) answer {
 		case <-t.ctx.Done():
 		}
 	}
-	if t.open() {
-		if v := t.request.view.Acquire().Version; v != nil {
-			return answer{Version: v, incomplete: v.Incomplete}
-		}
+	if !t.open() {
+		return answer{}
 	}
-	return answer{}
+	v := t.request.view.Acquire().Version
+	if v == nil {
+		return answer{}
+	}
+	if v.Undecoded.CheckAll() != nil {
+		v.Rows.Release()
+		return answer{}
+	}
+	return answer{Version: v, incomplete: v.Incomplete}
 }
 
 // advance brings the client's copy up to the version in the answer a. It sends only the changes if
