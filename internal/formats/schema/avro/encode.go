@@ -33,6 +33,10 @@ type encoder struct {
 	// A union tries one branch after another, and reads its JSON value again for each. retries is
 	// the number of bytes that may still be read again in this way; see retryFactor.
 	retries int
+	// guide has the trace of the part that is being encoded, and lenient applies to that part; see
+	// branch.go.
+	guide   Guide
+	lenient leniency
 }
 
 // NewEncoder implements schema.Message.
@@ -46,6 +50,12 @@ func (m *message) NewEncoder() (schema.Encoder, error) {
 
 // Encode implements schema.Encoder.
 func (e *encoder) Encode(dst, value []byte) ([]byte, error) {
+	return e.EncodeGuided(dst, value, Guide{})
+}
+
+// EncodeGuided implements GuidedEncoder.
+func (e *encoder) EncodeGuided(dst, value []byte, g Guide) ([]byte, error) {
+	e.guide = g
 	e.limit, e.retries = len(dst)+schema.MaxDecodedBytes, minRetryBytes+retryFactor*len(value)
 	value = lazyjson.Trim(value)
 	if len(value) == 0 {
@@ -67,6 +77,8 @@ func (e *encoder) value(dst []byte, n *node, value []byte, depth int) ([]byte, e
 		return encodeAnnotated(dst, n, value)
 	case n.kind < kindArray: // a primitive, a fixed or an enum
 		return encodePlain(dst, n, value)
+	case n.isChoice():
+		return e.choice(dst, n, value, depth)
 	case n.kind == kindUnion:
 		return e.union(dst, n, value, depth)
 	case depth >= schema.MaxDepth:
@@ -86,8 +98,10 @@ func (e *encoder) array(dst []byte, n *node, value []byte, depth int) ([]byte, e
 		return dst, logical.Mismatch("an array", value)
 	}
 	start, count := len(dst), 0
+	_, traces := e.guide.Trace.open()
 	err := lazyjson.Elements(value, func(element []byte) (err error) {
-		if dst, err = e.value(dst, n.element, element, depth); err != nil {
+		_, trace := traces.nextPart()
+		if dst, err = e.part(dst, n.element, element, trace, depth); err != nil {
 			return within("["+strconv.Itoa(count)+"]", elementError(element, err))
 		}
 		count++
@@ -108,8 +122,9 @@ func elementError(element []byte, err error) error {
 // entries appends the members of a JSON object as a map.
 func (e *encoder) entries(dst []byte, n *node, value []byte, depth int) ([]byte, error) {
 	start, count := len(dst), 0
+	traces := e.guide.Trace.entries()
 	err := lazyjson.Members(value, func(key, element []byte) (err error) {
-		if dst, err = e.value(appendSized(dst, key), n.element, element, depth); err != nil {
+		if dst, err = e.part(appendSized(dst, key), n.element, element, traces[string(key)], depth); err != nil {
 			return within(string(key), elementError(element, err))
 		}
 		count++
@@ -121,7 +136,7 @@ func (e *encoder) entries(dst []byte, n *node, value []byte, depth int) ([]byte,
 func (e *encoder) record(dst []byte, n *node, value []byte, depth int) ([]byte, error) {
 	base := len(e.slots)
 	e.slots = slices.Grow(e.slots, len(n.fields))[:base+len(n.fields)]
-	err := assignMembers(e.slots[base:], n, value)
+	err := e.assignMembers(e.slots[base:], n, value)
 	for i := 0; i < len(n.fields) && err == nil; i++ {
 		if dst, err = e.field(dst, n.fields[i], e.slots[base+i], depth); err != nil {
 			err = within(n.fields[i].name, err)
@@ -132,7 +147,7 @@ func (e *encoder) record(dst []byte, n *node, value []byte, depth int) ([]byte, 
 }
 
 // assignMembers puts each member of the object value into the slot of its field.
-func assignMembers(slots [][]byte, n *node, value []byte) error {
+func (e *encoder) assignMembers(slots [][]byte, n *node, value []byte) error {
 	clear(slots)
 	i := -1
 	return lazyjson.Members(value, func(name, member []byte) error {
@@ -141,7 +156,7 @@ func assignMembers(slots [][]byte, n *node, value []byte) error {
 		if i >= len(n.fields) || n.fields[i].name != string(name) {
 			var ok bool
 			if i, ok = n.positions[string(name)]; !ok {
-				return within(string(name), errUnknownField)
+				return e.unknownMember(name, member)
 			}
 		}
 		slots[i] = member
@@ -149,10 +164,20 @@ func assignMembers(slots [][]byte, n *node, value []byte) error {
 	})
 }
 
+// unknownMember returns the error for a member that its record lacks, or nil if it is left out.
+func (e *encoder) unknownMember(name, value []byte) error {
+	if e.lenient.dropsNulls && value[0] == 'n' {
+		return nil
+	}
+	return within(string(name), errUnknownField)
+}
+
 // field appends the value of f. value is nil if the object lacks the member. The field then gets
 // its default, or else null if its type allows that.
 func (e *encoder) field(dst []byte, f *field, value []byte, depth int) ([]byte, error) {
 	switch {
+	case value != nil && len(e.guide.Trace) > 0:
+		return e.part(dst, f.typ, value, e.guide.Trace.field(f.name), depth)
 	case value != nil:
 		return e.value(dst, f.typ, value, depth)
 	case len(dst)+len(f.defaultValue) > e.limit:

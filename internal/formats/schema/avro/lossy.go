@@ -37,7 +37,7 @@ func (f *fingerprint) add(n *node) {
 		return
 	}
 	f.seen[n] = len(f.seen)
-	f.lossy = f.lossy || n.zoned || len(n.branches) > 2 || len(n.branches) == 2 && !n.nullable()
+	f.lossy = f.lossy || n.zoned || n.isChoice()
 	fmt.Fprintf(f.hash, "%d %v %q %d %q(", n.kind, n.annotation, n.name, n.width, n.symbols)
 	for _, field := range n.fields {
 		fmt.Fprintf(f.hash, "%q", field.name)

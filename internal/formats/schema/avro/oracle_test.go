@@ -1,6 +1,7 @@
 package avro
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"math"
@@ -253,6 +254,15 @@ func TestRandomValuesAgreeWithAnotherImplementation(t *testing.T) {
 			if err != nil || errOurs != nil || errTheirs != nil || len(rest) > 0 || !reflect.DeepEqual(fromOurs, fromTheirs) {
 				t.Fatalf("seed %d: %s\n%s became %v, want %v: %v, %v, %v",
 					seed, text, got, fromOurs, fromTheirs, err, errOurs, errTheirs)
+			}
+
+			// With its trace, a value gets its own branches.
+			reencoder, _ := ours.NewEncoder()
+			trace := NewTracer(ours, schema.DecodeOptions{Reader: ours}).Append(nil, payload)
+			traced, err := reencoder.(GuidedEncoder).EncodeGuided(nil, []byte(got), Guide{Trace: trace, IsPadded: true})
+			again := NewTracer(ours, schema.DecodeOptions{}).Append(nil, traced)
+			if err != nil || len(trace) == 0 || !bytes.Equal(again, trace) {
+				t.Fatalf("seed %d: %s\n%s has the trace %q, want %q: %v", seed, text, got, again, trace, err)
 			}
 
 			fields := []string{}

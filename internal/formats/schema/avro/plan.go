@@ -27,6 +27,8 @@ type step struct {
 	members []member
 	// defaults has the JSON members that only the reader has, each followed by a comma.
 	defaults []byte
+	// filled has the fields of those members.
+	filled []missingField
 	// name is the full name of a record: the reader's, if that has renamed it.
 	name string
 }
@@ -61,6 +63,14 @@ type missingField struct {
 
 // NewDecoder implements schema.Message.
 func (m *message) NewDecoder(o schema.DecodeOptions) (schema.Decoder, error) {
+	d, err := m.newDecoder(o)
+	if err != nil {
+		return nil, err
+	}
+	return d, nil
+}
+
+func (m *message) newDecoder(o schema.DecodeOptions) (*decoder, error) {
 	var reader *node
 	if o.Reader != nil {
 		other, ok := o.Reader.(*message)
@@ -232,6 +242,7 @@ func (p *planner) fillDefaults() error {
 		}
 		if err == nil {
 			m.record.defaults = append(append(m.record.defaults, text...), ',')
+			m.record.filled = append(m.record.filled, m)
 		}
 	}
 	return nil

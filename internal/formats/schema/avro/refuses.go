@@ -30,6 +30,12 @@ func (r *reasons) check(path string, n *node, t *schema.Type) {
 	if t == nil || t.Kind == schema.Any {
 		return
 	}
+	if n.isNamedBy(t) {
+		for _, f := range t.Fields {
+			r.check(join(path, f.Name), n.branches[n.branchOfMember(f.Name)], f.Type)
+		}
+		return
+	}
 	candidates := slices.DeleteFunc(slices.Clone(n.alternatives()), func(b *node) bool { return !takes(b, t) })
 	switch {
 	case len(candidates) == 0:

@@ -10,7 +10,8 @@ import (
 )
 
 // A value in JSON does not say which branch of an Avro union it belongs to. The encoder ranks the
-// branches by how well they suit the value, and takes the first that can encode it.
+// branches by how well they suit the value, and takes the first that can encode it. branch.go has the
+// cases in which the branch is known.
 
 // Nested unions could try exponentially many branches. Each branch that a union tries after its
 // first therefore takes the length of its value from a budget, encoder.retries. The budget is
@@ -43,14 +44,19 @@ type shape struct {
 	// members is the number of members of an object. They are not counted if the union has only
 	// null and one other branch, where the ranking does not matter.
 	members int
+	// padded is such an object if its nulls may belong to another record, and otherwise nil.
+	padded []byte
 }
 
-func shapeOf(value []byte, union *node) shape {
+func (e *encoder) shapeOf(value []byte, union *node) shape {
 	s := shape{first: value[0]}
 	switch {
 	case logical.IsNumber(value):
 		s.first, s.fractional = '0', bytes.ContainsAny(value, ".eE")
-	case s.first == '{' && (len(union.branches) > 2 || !union.nullable()):
+	case s.first != '{' || !union.isChoice():
+	case e.lenient.dropsNulls:
+		s.padded = value
+	default:
 		// Encoding a branch reports invalid JSON.
 		_ = lazyjson.Members(value, func(_, _ []byte) error { s.members++; return nil })
 	}
@@ -65,12 +71,26 @@ func (s shape) preferenceFor(n *node) preference {
 	case s.first == '0':
 		return preferenceForNumber(n, s.fractional)
 	case s.first == '{':
-		return preferenceForObject(n, s.members)
+		return preferenceForObject(n, s.membersFor(n))
 	case s.first == 'n' && n.kind == kindNull, s.first == '[' && n.kind == kindArray,
 		(s.first == 't' || s.first == 'f') && n.kind == kindBoolean:
 		return best
 	}
 	return unfit
+}
+
+// membersFor returns the number of an object's members that count for the branch n.
+func (s shape) membersFor(n *node) int {
+	members := s.members
+	if s.padded != nil {
+		_ = lazyjson.Members(s.padded, func(name, _ []byte) error {
+			if n.field(string(name)) != nil {
+				members++
+			}
+			return nil
+		})
+	}
+	return members
 }
 
 // preferenceForString ranks a branch for a JSON string. Enums and strings come first, so a text is
@@ -135,16 +155,16 @@ type choice struct {
 	err     error
 }
 
-// union appends the most preferred branch that takes the value. Two records that take it equally
-// well are an error, because they usually mean different events.
+// union appends the most preferred branch that takes the value. Two named types that take it
+// equally well are an error, because they usually mean different events.
 func (e *encoder) union(dst []byte, n *node, value []byte, depth int) ([]byte, error) {
 	var c choice
-	s := shapeOf(value, n)
+	s := e.shapeOf(value, n)
 	for p := best; p < unfit && c.chosen == nil; p++ {
 		for i, b := range n.branches {
-			// Once a branch has taken the value, only other records of the same rank are tried, to
-			// detect an ambiguity.
-			if s.preferenceFor(b) != p || c.chosen != nil && !b.isObject() {
+			// Once a branch has taken the value, only other named types of its kind and rank are
+			// tried, to detect an ambiguity.
+			if c.chosen != nil && (b.name == "" || b.kind != c.chosen.kind) || s.preferenceFor(b) != p {
 				continue
 			}
 			c.tried++
@@ -155,17 +175,39 @@ func (e *encoder) union(dst []byte, n *node, value []byte, depth int) ([]byte, e
 			switch {
 			case e.retries < 0:
 				return dst, errTooManyRetries
+			// The value fits this branch apart from the ambiguity, so it must not go into another.
+			case err != nil && isAmbiguous(err):
+				return dst, err
 			case err != nil:
 				c.failed(b, err)
 			case c.chosen != nil:
-				return dst, fmt.Errorf("the value fits both %s and %s; set schema.record, or give the records different fields",
-					c.chosen.name, b.name)
+				return dst, &ambiguityError{c.chosen, b}
 			default:
 				dst, c.chosen = out, b
 			}
 		}
 	}
 	return dst, c.result(n, value)
+}
+
+// ambiguityError means that a value fits two branches.
+type ambiguityError struct{ a, b *node }
+
+func (e *ambiguityError) Error() string {
+	return fmt.Sprintf("the value fits both %s and %s, and is no plain copy of a source's field, which would keep "+
+		"its branch; %s", e.a.name, e.b.name, namingAdvice(e.a, e.b))
+}
+
+func isAmbiguous(err error) bool {
+	_, is := errors.AsType[*ambiguityError](err)
+	return is
+}
+
+// namingAdvice tells how a job chooses between the branches a and b.
+func namingAdvice(a, b *node) string {
+	return fmt.Sprintf("name the branch: write {%[1]s: VALUE}, or in SQL declare the column as "+
+		"ROW<`%[1]s` TYPE, `%[2]s` TYPE> and set one member; for a whole record, set schema.record "+
+		"('weir.schema.record' in SQL)", a.label(), b.label())
 }
 
 func (e *encoder) branch(dst []byte, index int, n *node, value []byte, depth int) ([]byte, error) {

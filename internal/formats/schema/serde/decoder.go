@@ -29,6 +29,10 @@ type Decoder struct {
 	// records. If a record has the same message as such a sink, and JSON cannot hold all its data,
 	// the record keeps its original payload for that sink; see original.go.
 	copiedTo []string
+	// source and tracedFor are the arguments of TraceFor, and trace is the scratch memory of Trace.
+	source    string
+	tracedFor []*Writer
+	trace     []byte
 
 	// fixed is the writer schema of all records if the reader looks up no IDs.
 	fixed *knownSchema

@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/formats/schema/avro"
 	"github.com/weirstream/weir/internal/formats/schema/registry"
 	"github.com/weirstream/weir/record"
 )
@@ -20,6 +21,11 @@ type Encoder struct {
 	// restorer lets EncodeCopy keep the bytes of a source's payload; see original.go. It is nil if
 	// the JSON form of the message loses nothing.
 	restorer *restorer
+	// guided is payload, if that is an Avro encoder. branches is that of the Writer, and trace is
+	// scratch memory; see branches.go.
+	guided   avro.GuidedEncoder
+	branches *branchPlan
+	trace    []byte
 }
 
 // NewEncoder returns an encoder of w's message. If records carry a schema ID, the schema must be
@@ -37,18 +43,18 @@ func (w *Writer) NewEncoder() (*Encoder, error) {
 	if err != nil {
 		return nil, err
 	}
-	if w.framing == DelimitedFraming {
-		return &Encoder{payload: payload, restorer: restorer, delimits: true}, nil
-	}
-	if w.framing != NoFraming && isBareBytes(w.message) {
+	if !LacksID(w.framing) && isBareBytes(w.message) {
 		payload = bareBytesEncoder{payload}
 	}
+
+	e := &Encoder{payload: payload, restorer: restorer, branches: &w.branches, delimits: w.framing == DelimitedFraming}
+	e.guided, _ = payload.(avro.GuidedEncoder)
 	if w.framing == HeaderFraming {
-		return &Encoder{
-			payload: payload, restorer: restorer, header: record.Header{Key: []byte(headerName(w.options.Key)), Value: frame},
-		}, nil
+		e.header = record.Header{Key: []byte(headerName(w.options.Key)), Value: frame}
+	} else {
+		e.prefix = frame
 	}
-	return &Encoder{payload: payload, restorer: restorer, prefix: frame}, nil
+	return e, nil
 }
 
 // frame returns the schema ID with the message indexes, or nil for a framing without an ID.
@@ -76,6 +82,17 @@ func (w *Writer) frame() ([]byte, error) {
 // with the schema ID. The result is never nil, because a nil value is a tombstone.
 func (e *Encoder) Encode(dst, value []byte) ([]byte, error) {
 	out, err := e.payload.Encode(append(dst, e.prefix...), value)
+	return e.finish(dst, out, err)
+}
+
+// encodeTraced is Encode for a value of the job, which has the given trace.
+func (e *Encoder) encodeTraced(dst, value []byte, trace avro.Trace) ([]byte, error) {
+	out, err := e.appendPayload(append(dst, e.prefix...), value, trace)
+	return e.finish(dst, out, err)
+}
+
+// finish returns the result of Encode, given that of appending the prefix and the payload to dst.
+func (e *Encoder) finish(dst, out []byte, err error) ([]byte, error) {
 	switch {
 	case err != nil:
 		return dst, err

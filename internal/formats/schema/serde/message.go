@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/formats/schema/avro"
 )
 
 // messageDecoder decodes the payloads of one writer message, and adds Options.TypeField.
@@ -22,6 +23,8 @@ type messageDecoder struct {
 	// is kept in a header of its record; see original.go. It is nil unless a sink writes these
 	// records with the same message.
 	loss *lossDetector
+	// tracer is nil unless a sink needs the traces of these records; see branches.go.
+	tracer *avro.Tracer
 
 	// typeField is the name of the added field that holds the record's type name. It is empty if the
 	// job does not read such a field. members caches the text "field":"name" for each type name, and

@@ -14,6 +14,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/formats/schema/avro"
 	"github.com/weirstream/weir/record"
 )
 
@@ -46,9 +47,10 @@ func (d *Decoder) KeepOriginalsFor(writers []*Writer) {
 }
 
 // newMessageDecoder returns the decoder of writer, which is a message of k. It adds a lossDetector
-// if a sink writes with a message of the same fingerprint.
+// if a sink writes with a message of the same fingerprint, and a tracer if a sink needs one.
 func (d *Decoder) newMessageDecoder(k *knownSchema, writer schema.Message) *messageDecoder {
 	m := d.reader.newMessageDecoder(k, writer, d.fields)
+	m.tracer = d.newTracer(writer)
 	if d.copiedTo == nil {
 		return m
 	}
@@ -88,6 +90,9 @@ type restorer struct {
 	key     bool
 	message schema.Lossy
 	decoder schema.Decoder
+	// tracer is nil unless the format is Avro. trace is its latest result.
+	tracer *avro.Tracer
+	trace  []byte
 	// These are scratch buffers. text is the JSON of an original payload. before is the encoding of
 	// that JSON, and after is the encoding of the edited value; see schema.Lossy.Merge.
 	text, before, after []byte
@@ -98,40 +103,48 @@ func (w *Writer) newRestorer() (r *restorer, err error) {
 	prefix := originalPrefix(w.message)
 	if lossy, ok := w.message.(schema.Lossy); ok && prefix != "" {
 		r = &restorer{prefix: []byte(prefix), key: w.options.Key, message: lossy}
+		r.tracer = avro.NewTracer(w.message, schema.DecodeOptions{})
 		r.decoder, err = w.message.NewDecoder(schema.DecodeOptions{Key: r.key})
 	}
 	return r, err
 }
 
-// EncodeCopy encodes a value that comes from a source, perhaps with edited fields. headers are
-// those of its record. If they have the original payload, the unedited fields keep their bytes. If
-// they do not, or if that payload cannot be decoded or encoded again, EncodeCopy is the same as
-// Encode.
-func (e *Encoder) EncodeCopy(dst, value []byte, headers []record.Header) ([]byte, error) {
-	r := e.restorer
-	if r == nil {
-		return e.Encode(dst, value)
+// EncodeCopy encodes a value of the job. headers are those of its record. If they have a trace, the
+// copied unions keep their branches. If isSourceValue is true, the value comes from a source, perhaps
+// with edited fields. If the headers then have the original payload, and that can be decoded and
+// encoded again, the unedited fields keep their bytes.
+func (e *Encoder) EncodeCopy(dst, value []byte, headers []record.Header, isSourceValue bool) ([]byte, error) {
+	r, trace := e.restorer, e.traceIn(headers)
+	if r == nil || !isSourceValue {
+		return e.encodeTraced(dst, value, trace)
 	}
 	original, found := bytes.CutPrefix(schemaHeader(headers, r.key), r.prefix)
 	if !found {
-		return e.Encode(dst, value)
+		return e.encodeTraced(dst, value, trace)
 	}
 	var err error
 	if r.text, err = r.decoder.Decode(r.text[:0], original); err != nil {
-		return e.Encode(dst, value)
+		return e.encodeTraced(dst, value, trace)
 	}
 	if dst == nil {
 		dst = []byte{} // nil is a tombstone
 	}
 	// The value was not edited.
-	if bytes.Equal(r.text, value) {
+	if bytes.Equal(r.text, value) && !e.branches.replaces {
 		return e.withLength(append(append(dst, e.prefix...), original...), len(dst)), nil
 	}
-	if r.after, err = e.payload.Encode(r.after[:0], value); err != nil {
+
+	if r.tracer != nil {
+		r.trace = r.tracer.Append(r.trace[:0], original)
+	}
+	if !e.branches.replaces {
+		trace = r.trace
+	}
+	if r.after, err = e.appendPayload(r.after[:0], value, trace); err != nil {
 		return dst, err
 	}
-	if r.before, err = e.payload.Encode(r.before[:0], r.text); err != nil {
-		return e.Encode(dst, value)
+	if r.before, err = e.appendPayload(r.before[:0], r.text, r.trace); err != nil {
+		return e.encodeTraced(dst, value, trace)
 	}
 	return e.withLength(r.message.Merge(append(dst, e.prefix...), original, r.before, r.after), len(dst)), nil
 }

@@ -27,6 +27,8 @@ type Writer struct {
 	draft *draft
 	// entry is nil until the schema is known to be registered.
 	entry atomic.Pointer[registry.Entry]
+	// branches is set by KeepBranches.
+	branches branchPlan
 }
 
 // Writer chooses the schema of a sink. t describes the stream, and is nil or Any if that is

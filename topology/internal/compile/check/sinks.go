@@ -134,7 +134,9 @@ func (c *compilation) sinkSchemas(path string, node *dag.SinkNode) {
 			"or use a sink for each")
 		return
 	}
-	node.Encoding.Load(c.schemas, c.spec.Job, node.Name, kind.OrAny(commonType(keys)), kind.OrAny(value), static)
+	value = c.withCopiedUnions(node, kind.OrAny(value))
+	node.Encoding.Load(c.schemas, c.spec.Job, node.Name, kind.OrAny(commonType(keys)), value, static)
+	c.keepBranches(node, value)
 }
 
 // sinkValueType returns the type of the values that a sink gets from one stream. from has only the

@@ -134,6 +134,9 @@ type part struct {
 	reader *serde.Reader
 	// copiedTo has the schemas of the sinks that write these keys or values.
 	copiedTo []*serde.Writer
+	// source and tracedFor are the arguments of Source.TraceFor.
+	source    string
+	tracedFor []*serde.Writer
 }
 
 // Spec is what Compile needs of a source.
@@ -269,6 +272,23 @@ func (s *Source) CopyTo(w *serde.Writer, keys bool) {
 		s.key.copiedTo = append(s.key.copiedTo, w)
 	} else if s.Envelope == "" {
 		s.value.copiedTo = append(s.value.copiedTo, w)
+	}
+}
+
+// AvroValues returns the reader of the values if they are Avro without an envelope, and otherwise nil.
+// s may be nil.
+func (s *Source) AvroValues() *serde.Reader {
+	if s == nil || s.Envelope != "" || s.value.format != serde.Avro {
+		return nil
+	}
+	return s.value.reader
+}
+
+// TraceFor notes that a sink with the schema w may copy unions from the values, so that the decoder
+// passes their branches on. name is that of the source.
+func (s *Source) TraceFor(name string, w *serde.Writer) {
+	if w.CopiesUnionsOf(name) {
+		s.value.source, s.value.tracedFor = name, append(s.value.tracedFor, w)
 	}
 }
 

@@ -54,7 +54,7 @@ type Operator struct {
 	decoded, unwrapped, canonical []byte
 	// converted and field are the scratch memory of convertDeclared and withMetadata.
 	converted, field []byte
-	// originals holds the headers of serde.Decoder.Original for the current record.
+	// originals holds the headers of serde.Decoder.Original and Trace for the current record.
 	originals []record.Header
 	// csv decodes CSV values, and is created at the first one. csvKeys is nil without key_format:
 	// csv.
@@ -111,6 +111,7 @@ func (p *part) decoder(fields []string, wake func()) (d *serde.Decoder, err erro
 	if p.reader != nil {
 		d = p.reader.NewDecoder(fields, wake)
 		d.KeepOriginalsFor(p.copiedTo)
+		d.TraceFor(p.source, p.tracedFor)
 	} else if schemas.IsFormat(p.format) {
 		err = step.Stop(schemas.ErrUnresolved)
 	}
@@ -247,9 +248,13 @@ func (o *Operator) setHeaders(r *record.Record) {
 	}
 }
 
-// keepOriginal notes the payload that d has just decoded to o.decoded, if a sink needs it.
+// keepOriginal notes the payload that d has just decoded to o.decoded, and its trace, if a sink
+// needs them.
 func (o *Operator) keepOriginal(d *serde.Decoder, b *record.Batch, r *record.Record) {
 	if h, needed := d.Original(b, r, o.decoded); needed {
+		o.originals = append(o.originals, h)
+	}
+	if h, needed := d.Trace(b, r); needed {
 		o.originals = append(o.originals, h)
 	}
 }

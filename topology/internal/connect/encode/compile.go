@@ -84,6 +84,7 @@ func Properties() []verb.Property {
 			Name: "excess_digits", Enum: []string{"refuse", "cut"},
 			Doc: "What happens to a timestamp whose micro- or nanoseconds a schema or a column cannot keep. " +
 				"With cut, a derived Avro schema also keeps the units of its subject. The default is refuse, and cut for SQL. " +
+				"The key of a record or of a database table is never cut. " +
 				"A database rounds such a time outside its key, unless you set refuse.",
 		},
 		csvtext.SinkProperty(),
@@ -351,6 +352,22 @@ func (s *Sink) Copy(keys bool) *serde.Writer {
 		return nil
 	}
 	return p.writer
+}
+
+// NamesAvroSchema reports whether the values have an Avro schema that Weir does not derive.
+func (s *Sink) NamesAvroSchema() bool { return s.ValueSchema() == serde.Avro && !s.value.derives() }
+
+// KeepBranches tells the loaded schemas where the values come from, so that their unions get the
+// right branches. It returns the schema of the values, for which the sources then make traces, or nil.
+func (s *Sink) KeepBranches(r *schemas.Resolver, values serde.Inputs) *serde.Writer {
+	if s.key.writer != nil {
+		r.Report(s.key.Section, s.key.writer.KeepBranches(serde.Inputs{IsPadded: values.IsPadded}))
+	}
+	if s.value.writer == nil || !s.NamesAvroSchema() {
+		return nil
+	}
+	r.Report(s.value.Section, s.value.writer.KeepBranches(values))
+	return s.value.writer
 }
 
 // LeftOut returns the name of a field that records had and that was not written, or "". Any

@@ -67,28 +67,19 @@ func (e *SchemaEncoder) Apply(b *record.Batch, r *record.Record) (keep bool, err
 		if out.Group == record.NoGroup {
 			out.Group = record.GroupOf(out.Key, e.groups)
 		}
-		if out.Key, err = e.key(b, out.Key, e.sink.key.originals(r)); err != nil {
+		if out.Key, err = e.key(b, out.Key, r.Headers); err != nil {
 			return false, fmt.Errorf("key: %w", err)
 		}
 		addID(&out, e.keys)
 	}
 	if e.values != nil && out.Value != nil {
-		if out.Value, err = e.value(b, out.Value, e.sink.value.originals(r)); err != nil {
+		if out.Value, err = e.value(b, out.Value, r.Headers); err != nil {
 			return false, err
 		}
 		addID(&out, e.values)
 	}
 	*r = out
 	return true, nil
-}
-
-// originals returns the headers in which r may carry the payload as its source has read it. It
-// returns nil unless the keys or values of p come from sources; see Sink.Copy.
-func (p *part) originals(r *record.Record) []record.Header {
-	if p.copies {
-		return r.Headers
-	}
-	return nil
 }
 
 // addID adds the header with the schema ID to r, if e writes the ID as a header.
@@ -98,19 +89,25 @@ func addID(r *record.Record, e *serde.Encoder) {
 	}
 }
 
-func (e *SchemaEncoder) key(b *record.Batch, key []byte, originals []record.Header) (_ []byte, err error) {
+// key encodes a key. Its timestamps are never cut, because two keys could then become one.
+func (e *SchemaEncoder) key(b *record.Batch, key []byte, headers []record.Header) (_ []byte, err error) {
 	if e.text, err = appendKeyJSON(e.text[:0], key, e.sink.key.writer.Type()); err != nil {
 		return nil, err
 	}
-	return e.encode(b, e.keys, e.fitted(e.text, &e.sink.key), originals)
+	out, err := e.encode(b, e.keys, &e.sink.key, e.text, headers)
+	if err != nil && logical.CutTimes(e.text, e.sink.key.writer.Type()) {
+		err = fmt.Errorf("%w; without those digits, two keys could become one; give the key a schema with a finer unit, "+
+			"or drop the digits before the key is made, in SQL by declaring its column as TIMESTAMP(3) or TIMESTAMP_LTZ(3)", err)
+	}
+	return out, err
 }
 
 // value encodes a value. If that fails, it tries again without the fields that the pipeline does
 // not know, as a reader's schema leaves them out in Avro. Otherwise a producer that adds a field
 // would make every record an error.
-func (e *SchemaEncoder) value(b *record.Batch, value []byte, originals []record.Header) ([]byte, error) {
-	value = e.fitted(value, &e.sink.value)
-	out, err := e.encode(b, e.values, value, originals)
+func (e *SchemaEncoder) value(b *record.Batch, value []byte, headers []record.Header) ([]byte, error) {
+	value = e.fitted(value)
+	out, err := e.encode(b, e.values, &e.sink.value, value, headers)
 	if err == nil {
 		return out, nil
 	}
@@ -121,27 +118,28 @@ func (e *SchemaEncoder) value(b *record.Batch, value []byte, originals []record.
 		known = e.sink.value.writer.Type()
 	}
 	e.text = e.sink.appendKnown(e.text[:0], lazyjson.Trim(value), known)
-	return e.encode(b, e.values, e.text, originals)
+	return e.encode(b, e.values, &e.sink.value, e.text, headers)
 }
 
-// fitted returns the JSON of a key or a value. With excess_digits: cut, its timestamps lose the
-// digits that the schema of p cannot keep. The result is valid until the next call.
-func (e *SchemaEncoder) fitted(text []byte, p *part) []byte {
+// fitted returns the JSON of a value. With excess_digits: cut, its timestamps lose the
+// digits that the schema cannot keep. The result is valid until the next call.
+func (e *SchemaEncoder) fitted(text []byte) []byte {
 	if !e.sink.CutsTimes {
 		return text
 	}
 
 	e.cut = append(e.cut[:0], lazyjson.Trim(text)...)
-	if logical.CutTimes(e.cut, p.writer.Type()) && !e.sink.HasCut() {
+	if logical.CutTimes(e.cut, e.sink.value.writer.Type()) && !e.sink.HasCut() {
 		e.sink.hasCut.Store(true)
 	}
 	return e.cut
 }
 
+// encode encodes a key or a value of p. The headers of its record may have what its JSON lacks.
 func (e *SchemaEncoder) encode(
-	b *record.Batch, with *serde.Encoder, text []byte, originals []record.Header,
+	b *record.Batch, with *serde.Encoder, p *part, text []byte, headers []record.Header,
 ) ([]byte, error) {
-	out, err := with.EncodeCopy(e.encoded[:0], text, originals)
+	out, err := with.EncodeCopy(e.encoded[:0], text, headers, p.copies)
 	if err != nil {
 		return nil, err
 	}

@@ -3,6 +3,7 @@ package change
 import (
 	"bytes"
 
+	"github.com/weirstream/weir/internal/contracts/traced"
 	"github.com/weirstream/weir/internal/report/failing"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/step"
@@ -191,7 +192,7 @@ func (l *lifted) change(b *record.Batch, r *record.Record) error {
 		}
 		l.out, was.Value = append(l.out, was), nil
 	}
-	if is.Value != nil && !Same(was.Value, is.Value) {
+	if is.Value != nil && (!Same(was.Value, is.Value) || traced.Has(r)) {
 		is.Value = repack(b, r.Value, was.Value, is.Value)
 		l.out = append(l.out, is)
 	}

@@ -14,6 +14,7 @@ package netchange
 import (
 	"encoding/binary"
 
+	"github.com/weirstream/weir/internal/contracts/traced"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/runtime/change"
@@ -206,7 +207,7 @@ func (o *operator) Barrier(_ record.CheckpointID, b *record.Batch) (more bool, e
 }
 
 // release appends a held record to b, unless it is marked ifChanged and its old and its new row are
-// equal.
+// equal, with no union whose branch may differ.
 func (o *operator) release(b *record.Batch, key, held []byte) error {
 	r, err := keyed.ReadRecord(format.Copy(b, held[groupBytes+1:]), o.opts.Sources)
 	if err != nil {
@@ -214,7 +215,8 @@ func (o *operator) release(b *record.Batch, key, held []byte) error {
 	}
 	if held[groupBytes] == ifChanged {
 		before, after, err := change.Rows(r.Value)
-		if err != nil || change.Same(before, after) && (after != nil || !o.opts.AdoptsRows) {
+		mayDiffer := after == nil && o.opts.AdoptsRows || after != nil && traced.Has(&r)
+		if err != nil || change.Same(before, after) && !mayDiffer {
 			return err
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/base/sized"
+	"github.com/weirstream/weir/internal/contracts/traced"
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/record"
@@ -409,8 +410,8 @@ func (h *rows) apply(c *keyed.Call, r *record.Record, s *storedRow, last bool) e
 
 	s.pending = !last
 	// Only the end of a step emits. Joins by event time may need a change even if the current row
-	// has stayed the same.
-	if last && (!change.Same(s.emitted, s.row) || h.versions && s.diverges()) {
+	// has stayed the same, and so may a sink that copies a union.
+	if last && (!change.Same(s.emitted, s.row) || h.versions && s.diverges() || h.ofSource && traced.Has(r)) {
 		if err := h.emit(c, r, s); err != nil {
 			return err
 		}
@@ -467,6 +468,8 @@ func (h *rows) applyFromSource(c *keyed.Call, r *record.Record, s *storedRow) er
 			written = max(written, s.written)
 		}
 		s.written = written
+	} else {
+		traced.Remove(r)
 	}
 	s.version, s.row, s.origins = next, row, copied
 	h.noteOvertaken(c, r, s, newer)
