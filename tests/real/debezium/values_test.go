@@ -43,14 +43,10 @@ func TestValuesWithoutASchema(t *testing.T) {
 		{"TIMESTAMP(3)", "", "1772359200123", "2026-03-01 10:00:00.123", false},
 		{"TIMESTAMP(6)", "", "1772359200123456", "2026-03-01 10:00:00.123456", false},
 		{"TIMESTAMP(9)", "", "1772359200123456789", "2026-03-01 10:00:00.123456789", false},
-		{"TIMESTAMP", "", "1772359200123", "2026-03-01 10:00:00.123", true},
-		{"TIMESTAMP", "", "253402300799000", "9999-12-31 23:59:59", true},
 		{"TIMESTAMP", adaptive, "1772359200123", "1970-01-21 12:19:19.200123", true},
 		{"TIMESTAMP", timeOption + "'connect'", "1772359200123", "2026-03-01 10:00:00.123", false},
-		{"TIMESTAMP", "", "64060588800000", "4000-01-01 00:00:00", true},
 		{"TIME", adaptive, "80338721", "00:01:20", true},
 		{"TIME(3)", "", "30600000", "08:30:00", false},
-		{"TIME", "", "30600000", "08:30:00", true},
 		{"TIME", "", "30600000000", "08:30:00", false},
 		{"TIME(6)", ", 'debezium-json.ignore-parse-errors' = 'true'", "60000000", "<nil>", false},
 		{"TIME(6)", ", 'format' = 'ogg-json'", "60000000", "16:40:00", false},
@@ -91,6 +87,10 @@ func TestTheFixInAnErrorGivesTheRightValue(t *testing.T) {
 		{asEvents, "TIME(0)", "30600000000", "microseconds", inMode("'adaptive_time_microseconds'"), "08:30:00"},
 		{asEvents, "TIME(6)", "3020399000000", "outside", fix{typ: "BIGINT"}, "3020399000000"},
 		{asEvents, "TIMESTAMP(6)", "170856000000000", "microseconds", inMode("'adaptive'"), "1975-06-01 12:00:00"},
+		{asEvents, "TIMESTAMP", "13089600000000", "microseconds", inMode("'adaptive'"), "1970-06-01 12:00:00"},
+		{asEvents, "TIMESTAMP", "1772359200123", "larger unit", fix{typ: "TIMESTAMP(3)"}, "2026-03-01 10:00:00.123"},
+		{asEvents, "TIME", "30000000", "microseconds", inMode("'adaptive'"), "00:00:30"},
+		{asEvents, "TIME", "30600000", "larger unit", fix{typ: "TIME(3)"}, "08:30:00"},
 		{asEvents, "DECIMAL(6,2)", `"BOI="`, "base64", precise, "12.50"},
 		{asFlattened, "ARRAY<DECIMAL(6,2)>", `["BOI="]`, "base64", precise, "[12.50]"},
 		{asEvents, "DECIMAL(6,2)", `"NAN"`, "decimal", fix{typ: "string"}, "NAN"},
@@ -210,7 +210,7 @@ func TestATimeInThePrimaryKey(t *testing.T) {
 func TestANewEncodingIsRefusedOnlyIfItChangesTheKeys(t *testing.T) {
 	for table, refused := range map[string]bool{keyedByTime(asEvents): true, declare("x TIMESTAMP(6)", asEvents): false} {
 		job := start(t, load(t, table, "x"))
-		check(t, send(t, job, withValue(asEvents, "0")))
+		check(t, send(t, job, event{`{"id":0}`, `{"op":"c","after":{"id":0,"x":0}}`}))
 		if err := job.Restart(load(t, strings.Replace(table, asEvents, asEvents+adaptive, 1), "x")); (err != nil) != refused {
 			t.Errorf("%s: got %v", table, err)
 		}

@@ -37,8 +37,8 @@ type Schema interface {
 	HasTimes(column string) bool
 }
 
-// Doubt describes a number in a time or timestamp column whose unit is uncertain. The Converter has
-// read it in Unit, such as milliseconds, which may be wrong. The caller warns the user of it.
+// Doubt describes a number in a time or timestamp column that suggests a wrong encoding.time. The
+// Converter has read it in Unit, as that setting says. The caller warns the user of it.
 type Doubt struct {
 	Column string
 	Number int64

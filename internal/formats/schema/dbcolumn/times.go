@@ -111,12 +111,8 @@ func (c *Converter) appendTimestamp(dst, value []byte, t Type) ([]byte, error) {
 // If encoding.time is set or the record has a schema, Encoding.unit decides. Otherwise the declared
 // precision suggests a unit, such as microseconds for TIMESTAMP(6). But in other modes the connector
 // writes a coarser unit for the same column. So microseconds or nanoseconds are accepted only if the
-// number would be out of range in every coarser unit.
-//
-// A smaller number is ambiguous. Scripts often declare TIMESTAMP or TIME for a column that arrives in
-// milliseconds, and earlier releases of Weir have read it that way. To keep such jobs working, a
-// number that is plausible as milliseconds is read as milliseconds, and raises a Doubt. The other
-// ambiguous numbers are errors.
+// number would be out of range in every coarser unit. A smaller number is an error: a birthday in
+// 1970 in microseconds looks like a recent time in milliseconds.
 func (c *Converter) unitOf(n int64, t Type) (int, error) {
 	if c.options.Encoding.Time != "" || c.schema.HasSchema() || n == 0 {
 		return c.options.Encoding.unit(t), nil
@@ -132,12 +128,9 @@ func (c *Converter) unitOf(n int64, t Type) (int, error) {
 		return millis, nil
 	case unit == micros && !t.holdsMillis(n), unit == nanos && !t.holdsMillis(n/1000):
 		return unit, nil
-	case t.isUsualInMillis(n):
-		c.Doubt = Doubt{c.column, n, unitNames[millis]}
-		return millis, nil
 	default:
-		return 0, fmt.Errorf("%d probably counts %s, but is also a time in a larger unit; declare the precision "+
-			"that the column has in the database, such as TIME(3) or TIMESTAMP(6), and set encoding.time "+
+		return 0, fmt.Errorf("%d may count %s, but is also a time in a larger unit; declare the precision "+
+			"that the column has in the database, such as TIME(3), TIMESTAMP(3) or TIMESTAMP(6), and set encoding.time "+
 			"(in SQL, 'weir.encoding.time') to the connector's time.precision.mode, which by default is "+
 			"'adaptive_time_microseconds' for MySQL and otherwise 'adaptive'", n, unitNames[unit])
 	}
@@ -149,19 +142,6 @@ func (t Type) holdsMillis(n int64) bool {
 		return n >= 0 && n <= millisPerDay
 	}
 	return n >= firstMillis && n < endMillis
-}
-
-// isUsualInMillis reports whether n is a likely value if it counts milliseconds. For a time of day,
-// that is so unless its type states more than three digits. A timestamp is likely in the years 1000
-// to 3000. It is also likely in the year 1 or 9999, or at either end of any year, since such dates
-// stand for "always" or "never".
-func (t Type) isUsualInMillis(n int64) bool {
-	if t.Kind == Time {
-		return t.Digits <= millis
-	}
-	at := time.UnixMilli(n).UTC()
-	year, day := at.Year(), at.YearDay()
-	return year >= 1000 && year <= 3000 || year == 1 || year == 9999 || day == 1 || day >= 365
 }
 
 // appendCount undoes the conversion of a number to the text of a time, which decoding with a schema

@@ -110,6 +110,12 @@ func (e Encoding) unit(t Type) int {
 	return millis
 }
 
+// LeavesUnitOpen reports whether a number in a column of type t may have several units, unless its
+// record has a schema.
+func (e Encoding) LeavesUnitOpen(t Type) bool {
+	return e.Time == "" && (t.Kind == Time || t.Kind == Timestamp) && t.declaredUnit() != millis
+}
+
 // InKey names the conversion that a column gets in the key of a row, or returns "" for none. State is
 // stored by key, so a conversion that was guessed from the values could separate a row from its state.
 // A key is therefore converted only if the user has set the encoding. Checkpoints store the result.

@@ -121,6 +121,21 @@ func (s *Source) Conversions() map[string]dbcolumn.Conversion {
 	return all
 }
 
+// OpenTimeUnits returns the columns in use for which a number of milliseconds is a record error, because
+// the source lacks encoding.time. s may be nil.
+func (s *Source) OpenTimeUnits() (columns []string) {
+	if s == nil {
+		return nil
+	}
+	for _, path := range slices.Sorted(maps.Keys(s.columns.Types)) {
+		column, _, _ := strings.Cut(path, ".")
+		if s.columns.Encoding.LeavesUnitOpen(s.columns.Types[path]) && !s.isUnused(column) {
+			columns = append(columns, path)
+		}
+	}
+	return columns
+}
+
 // keyConversions returns, by column, the name of the conversion that a column of the primary key
 // needs. Columns that need none are absent.
 func (s *Source) keyConversions() map[string]string {
@@ -208,7 +223,7 @@ func (o *Operator) convertColumns(b *record.Batch, r *record.Record, value []byt
 	}
 
 	converted, err := o.columns.Row(value)
-	// Doubt names a time column whose unit had to be guessed. A record counts only once.
+	// Doubt names a time column whose unit seems wrong. A record counts only once.
 	if o.columns.Doubt.Column != "" && o.ambiguous == "" {
 		o.countDoubt(r, o.columns.Doubt.String)
 	}
