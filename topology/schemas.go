@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/formats/schema/serde"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/check"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/connect/decode"
@@ -103,3 +104,19 @@ func KeyJSON(key []byte, t *schema.Type) ([]byte, error) { return encode.KeyJSON
 
 // KeyText returns the text that a source makes of the JSON value of a key. It is nil for null.
 func KeyText(json []byte) ([]byte, error) { return decode.KeyText(json) }
+
+// ChosenSchemas describes the schemas by which the sources of b decode what the job stores. It leaves
+// out the latest versions of a registry, which change without an edit.
+func ChosenSchemas(b *Blueprint) string { return blueprint.ChosenSchemas(b) }
+
+// OpenTimeUnits returns, by source, the columns in which a number from Debezium is a record error if it
+// could count milliseconds, because the source lacks encoding.time.
+func OpenTimeUnits(g *Graph) map[string][]string {
+	open := map[string][]string{}
+	for _, s := range g.inner().Sources {
+		if columns := s.Decoding.OpenTimeUnits(); columns != nil {
+			open[s.Name] = columns
+		}
+	}
+	return open
+}

@@ -11,9 +11,15 @@ import (
 
 // Digest returns a value that is equal for plans whose instances can exchange records. It covers
 // the column types, because rows are sent without them. It covers the plan version, because
-// the subtasks of two versions need not understand each other.
+// the subtasks of two versions need not understand each other. It covers the schemas that the pipeline
+// chooses, because an edit of one may give the same payload another row.
 func Digest(p *topology.Plan, g *topology.Graph) string {
-	return digestOf(topology.PlanVersion, p, g.Blueprint())
+	b := g.Blueprint()
+	sum := digestOf(topology.PlanVersion, p, b)
+	if schemas := topology.ChosenSchemas(b); schemas != "" {
+		return digest.Of([]byte(sum + " reads " + schemas))
+	}
+	return sum
 }
 
 // DigestInVersion1 returns the digest that a binary with plan version 1 computes if it plans the

@@ -99,6 +99,8 @@ type Blueprint struct {
 	decodedKeys map[string]string
 	// conversions tells how the columns in the tables of sources were decoded.
 	conversions conversions
+	// readings tells, by source, how its schemas have decoded its records.
+	readings map[string]Reading
 	// keyWiring tells how the Protobuf keys of upsert topics were written.
 	keyWiring keywiring.ByTopic
 	// pickers lists the expressions that read a column by a computed name. They may read any
@@ -240,6 +242,7 @@ type SinkBlueprint struct {
 func Of(g *dag.Graph) *Blueprint {
 	b := &Blueprint{graph: g, Times: declaredTimes(g), SQLRules: g.SQLRules, decodedKeys: decodedKeysOf(g)}
 	b.conversions, b.keyWiring = conversionsIn(g), keyWiringIn(g)
+	b.readings = readingsIn(g)
 	b.InMillis = g.IsInMillis
 	b.Reordered = g.JoinOrder != ""
 	// Compiler is still nil, so SettingsOf returns the defaults, which need not be stored.
@@ -409,6 +412,7 @@ type document struct {
 	Conversions  conversions                  `json:"conversions,omitempty"`
 	NettedTopics []string                     `json:"netted_topics,omitempty"`
 	KeyWiring    keywiring.ByTopic            `json:"key_wiring,omitempty"`
+	Readings     map[string]Reading           `json:"readings,omitempty"`
 }
 
 // decode parses a document, and copies its extra fields into the blueprint. It refuses unknown
@@ -423,7 +427,7 @@ func decode(text []byte) (*Blueprint, error) {
 	s.clocks, s.Cutoffs, s.lacking = s.EventTimes, s.IncompleteWindows, s.AddedFields
 	s.repeatable, s.decodedKeys, s.kafkaTimes = s.RepeatableParts, s.DecodedKeys, s.KafkaTimes
 	s.views, s.upsertTopics, s.seeks, s.conversions = s.Views, s.UpsertTopics, s.Seeks, s.Conversions
-	s.nettedTopics, s.keyWiring = s.NettedTopics, s.KeyWiring
+	s.nettedTopics, s.keyWiring, s.readings = s.NettedTopics, s.KeyWiring, s.Readings
 	for i := range s.Operators {
 		s.Operators[i].Step = s.Steps[s.Operators[i].Name]
 	}
@@ -434,7 +438,7 @@ func decode(text []byte) (*Blueprint, error) {
 func (b *Blueprint) Text() string {
 	stored := document{
 		Version, b, b.clocks, b.kafkaTimes, b.Cutoffs, b.lacking, b.repeatable, b.decodedKeys, stepsOf(b),
-		b.views, b.upsertTopics, b.seeks, b.conversions, b.nettedTopics, b.keyWiring,
+		b.views, b.upsertTopics, b.seeks, b.conversions, b.nettedTopics, b.keyWiring, b.readings,
 	}
 	text, _ := json.Marshal(stored) // these types always marshal
 	return string(text)

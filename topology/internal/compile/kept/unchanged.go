@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/formats/schema/reading"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
@@ -63,7 +64,7 @@ func (q *queries) sameStream(was, is string, read fields) bool {
 	a, b := q.before.Operator(was), q.now.Operator(is)
 	// A name without an operator is a source.
 	if a == nil || b == nil {
-		return was == is && sameSource(q.before, q.now, is)
+		return was == is && sameSource(q.before, q.now, is) && q.sameDecoding(is, read)
 	}
 
 	key := [3]string{was, is, strings.Join(read, "\x00")}
@@ -79,6 +80,15 @@ func (q *queries) sameStream(was, is string, read fields) bool {
 func sameSource(before, now *blueprint.Blueprint, name string) bool {
 	was, is := before.Source(name), now.Source(name)
 	return was != nil && is != nil && *was == *is && blueprint.DecodedKey(before, name) == blueprint.DecodedKey(now, name)
+}
+
+// sameDecoding reports whether the schemas of a source give the keys and the given fields the same
+// values. A new version in a registry is no edit.
+func (q *queries) sameDecoding(source string, read fields) bool {
+	was, is := blueprint.ReadingOf(q.before, source), blueprint.ReadingOf(q.now, source)
+	matters := func(d reading.Difference) bool { return len(d.Path) == 0 || read.has(d.Path[0]) }
+	return (reading.FollowsRegistry(was.Key, is.Key) || reading.Compare(was.Key, is.Key) == nil) &&
+		(reading.FollowsRegistry(was.Row, is.Row) || !slices.ContainsFunc(reading.Compare(was.Row, is.Row), matters))
 }
 
 // sameStep reports whether two steps have the same verb, columns, keys and options. Options that

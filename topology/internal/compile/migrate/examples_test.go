@@ -3,6 +3,7 @@ package migrate_test
 import (
 	"fmt"
 	"io/fs"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -29,6 +30,7 @@ const examples = "testdata/rules"
 //	in-flight         the checkpoint has in-flight records
 //	recomputing=STEP  a backfill has yet to finish the step
 //	unconverted=STEP  --drop-state has declined the conversion of the step
+//	schemas           the schemas are loaded
 //	version=N         the checkpoint has that plan version
 func TestEachExampleBreaksItsRule(t *testing.T) {
 	datadriven.Walk(t, examples, func(t *testing.T, path string) {
@@ -100,6 +102,10 @@ func compile(t *testing.T, d *datadriven.TestData, mark byte) *topology.Graph {
 
 	c, err := config.Parse("example."+d.Cmd, []byte(text), nil)
 	must(t, err)
+	if d.HasArg("schemas") {
+		t.Cleanup(c.CloseSchemas)
+		must(t, c.LoadSchemas(t.Context(), slog.New(slog.DiscardHandler)))
+	}
 	return c.Graph
 }
 
@@ -121,7 +127,7 @@ func storedPlan(t *testing.T, d *datadriven.TestData) *topology.Blueprint {
 
 	for _, arg := range d.CmdArgs {
 		switch arg.Key {
-		case "version":
+		case "version", "schemas":
 		case "in-flight":
 			stored.InFlight = true
 		case "recomputing":

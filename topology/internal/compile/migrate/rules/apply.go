@@ -50,6 +50,8 @@ var (
 		{"StoredColumnsKeepTheirDecoding", OnStep.StoredColumnsKeepTheirDecoding},
 		{"StoredRowsKeepTheirPrimaryKey", OnStep.StoredRowsKeepTheirPrimaryKey},
 		{"StoredRowsWereNotRejected", OnStep.StoredRowsWereNotRejected},
+		{"StoredRowsFitTheSchema", OnStep.StoredRowsFitTheSchema},
+		{"StoredKeysFitTheSchema", OnStep.StoredKeysFitTheSchema},
 	}
 	inputRules = []rule[OnInputs]{
 		{"SharedKeysHaveOneForm", OnInputs.SharedKeysHaveOneForm},
