@@ -84,6 +84,9 @@ func (j *Job) PlanUpgrade(ctx context.Context, version string) (u *Upgrade, err 
 		return nil, silent
 	}
 	u.checkDroppedDeletes(all[0].Revision)
+	if err := u.checkTimeUnits(ctx); err != nil {
+		return nil, err
+	}
 	u.startFrom(all)
 	return u, nil
 }
