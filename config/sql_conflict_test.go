@@ -57,7 +57,7 @@ func TestDoNothingIsRefusedWhereItCannotHold(t *testing.T) {
 		{"", "", sums + " ON CONFLICT DO NOTHING", "the rows of the query change"},
 		{primary, ", 'weir.postgres.on_conflict' = 'nothing'", sums, "whose rows change"},
 		{primary, "", insertNew + "INSERT INTO db SELECT s, -n FROM t", "only some statements"},
-		{primary, "", sums + " ON CONFLICT DO NOTHING;" + insertNew, "only some statements"},
+		{primary, "", sums + ";" + insertNew, "only some statements"},
 		{primary, ", 'weir.emit' = 'on_checkpoint'", insertNew, "needs the first record"},
 		{"", ", 'weir.postgres.create' = 'true'", insertNew, "needs a unique index"},
 	} {
@@ -68,14 +68,33 @@ func TestDoNothingIsRefusedWhereItCannotHold(t *testing.T) {
 	}
 }
 
-// Released jobs have this form, and need their updates.
-func TestDoNothingWithUniqueChangingRowsWarnsThatItOverwrites(t *testing.T) {
-	const sums = "INSERT INTO db SELECT s, SUM(n) FROM t GROUP BY s ON CONFLICT DO NOTHING"
-	conf, err := Parse("job.sql", fmt.Appendf(nil, conflictScript, primary, "", sums), nil)
+func TestDoDeduplicateIsTheWayOnForChangingRows(t *testing.T) {
+	const sums = "INSERT INTO db SELECT s, SUM(n) FROM t GROUP BY s ON CONFLICT DO "
+	_, err := Parse("job.sql", fmt.Appendf(nil, conflictScript, primary, "", sums+"NOTHING"), nil)
+	if err == nil || !strings.Contains(err.Error(), "write DO DEDUPLICATE") {
+		t.Errorf("got %v", err)
+	}
+
+	conf, err := Parse("job.sql", fmt.Appendf(nil, conflictScript, primary, "", sums+"DEDUPLICATE"), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := fmt.Sprint(conf.Warnings); conf.Graph.Sinks[0].Postgres.KeepsRows || !strings.Contains(got, "overwrites") {
-		t.Errorf("the sink does not upsert, or the warnings are %s", got)
+	if conf.Graph.Sinks[0].Postgres.KeepsRows {
+		t.Error("the sink does not upsert")
+	}
+}
+
+func TestDoNothingIsRefusedForATopicThatOverwritesADatabase(t *testing.T) {
+	const statements = `CREATE TABLE copied (s STRING PRIMARY KEY NOT ENFORCED, n BIGINT) WITH (
+  'connector' = 'upsert-kafka', 'topic' = 'copied', 'key.format' = 'json', 'value.format' = 'json'%s);
+INSERT INTO copied SELECT s, SUM(n) FROM t GROUP BY s ON CONFLICT DO NOTHING`
+	for options, refused := range map[string]bool{
+		"": false,
+		", 'weir.postgres.url' = 'postgres://127.0.0.1:1/shop', 'weir.postgres.table' = 'n', 'weir.postgres.key' = 's'": true,
+	} {
+		_, err := Parse("job.sql", fmt.Appendf(nil, conflictScript, primary, "", fmt.Sprintf(statements, options)), nil)
+		if (err != nil) != refused || refused && !strings.Contains(err.Error(), "whose rows change") {
+			t.Errorf("%q: got %v", options, err)
+		}
 	}
 }

@@ -23,9 +23,10 @@ func checkOnConflict(
 	b *clause.Builder, action syntax.Name, t *tabledef.Table, r *relation.Relation, assigned []relation.Column,
 ) bool {
 	switch {
-	case action.Text == "":
-	case asksToKeepRows(action, t):
-		return onlyAddsRows(r) || checkChangingRows(b, action, t, r, assigned)
+	case action.Text == "", asksToKeepRows(action, t) && onlyAddsRows(r):
+	case action.Text == syntax.DoNothing && r.Updating && overwritesOthers(t):
+		refuseOverwriting(b, action, t)
+		return false
 	case !t.Upsert:
 		b.Errorf(action.Pos, "ON CONFLICT needs a table with a PRIMARY KEY, and %s appends every row; remove the clause",
 			t.Name)
@@ -59,24 +60,23 @@ func asksToKeepRows(action syntax.Name, t *tabledef.Table) bool {
 	return action.Text == syntax.DoNothing && t.Destination != nil && t.Destination.Connector == connector.JDBC
 }
 
-// checkChangingRows is for ON CONFLICT DO NOTHING with a database and a query whose rows change. The
-// sink cannot tell its own rows from those of others, so it could either apply no update, or would
-// overwrite them all.
-//
-// If the rows have unique keys, the clause has always meant that they do not conflict with each
-// other, as in Flink. Running jobs rely on their updates, so such a query gets only a warning.
-func checkChangingRows(
-	b *clause.Builder, action syntax.Name, t *tabledef.Table, r *relation.Relation, assigned []relation.Column,
-) bool {
-	const advice = "to leave existing rows alone, insert rows that do not change, such as those of a window, " +
-		"or of a stream without aggregates; to overwrite and delete them, write DO DEDUPLICATE"
-	if canConflict(t, r, assigned) {
-		b.Unsupported(action.Pos, "ON CONFLICT DO NOTHING for a query whose rows change", advice)
-		return false
+// overwritesOthers reports whether the rows of t go on to a database or to Iceberg, where they may
+// meet rows that the job has not written. A topic does so through options such as weir.postgres.url.
+func overwritesOthers(t *tabledef.Table) bool {
+	return t.Destination != nil || slices.ContainsFunc(t.Sink, func(s connector.Setting) bool {
+		return connector.IsDatabase(s.Path[0]) || s.Path[0] == connector.Iceberg
+	})
+}
+
+// refuseOverwriting reports that ON CONFLICT DO NOTHING cannot hold for t. A sink cannot tell its own
+// rows from those of others, so it could either apply no update, or would overwrite them all.
+func refuseOverwriting(b *clause.Builder, action syntax.Name, t *tabledef.Table) {
+	rows := "insert rows that do not change, such as those of a window, or of a stream without aggregates"
+	if !asksToKeepRows(action, t) {
+		rows = "use the connector jdbc, and " + rows
 	}
-	b.Warnf(action.Pos, "the rows of the query change, so the job overwrites and deletes the rows of %s "+
-		"in spite of DO NOTHING; %s", t.Name, advice)
-	return true
+	b.Unsupported(action.Pos, "ON CONFLICT DO NOTHING for a query whose rows change",
+		"to leave the existing rows of "+t.Name+" alone, "+rows+"; to overwrite and delete them, write DO DEDUPLICATE")
 }
 
 // canConflict reports whether two rows of r may have the same key in t.
