@@ -114,7 +114,6 @@ func (c *checker) single(q clause.Context, f *syntax.From) *clause.Input {
 		}
 	}
 	in.Names, in.Where = c.Aliased(f, in.Names.Columns), where
-	in.Unnamed = f.Alias.Text == "" && f.Table.Text == ""
 	return in
 }
 

@@ -90,7 +90,7 @@ func rightInput(c *checker, q clause.Context, def *syntax.Join) *clause.Input {
 	}
 	right := c.input(q, f)
 	if right != nil && f.Join != nil {
-		right.Alias, right.Unnamed = firstAlias(f), false
+		right.Alias = firstAlias(f)
 	}
 	return right
 }

@@ -310,7 +310,7 @@ func (p product) filter(f *factor) {
 	for i, original := range f.Names.Columns {
 		columns[i].Table, columns[i].Qualified = original.Table, original.Qualified
 	}
-	f.Input = &clause.Input{Relation: r, Names: clause.ScopeOf(columns), Alias: f.Alias, Unnamed: f.Unnamed, TTL: f.TTL}
+	f.Input = &clause.Input{Relation: r, Names: clause.ScopeOf(columns), Alias: f.Alias, TTL: f.TTL}
 }
 
 // join joins the factors from left to right in the given order. It returns nil after an error.

@@ -37,28 +37,11 @@ func readsEndlessTable(side *relation.Side) bool {
 // warnOfFiniteSide warns about a side of the join r that gets no rows after the job's first start.
 func (l *lowering) warnOfFiniteSide(r *relation.Relation, side *relation.Side) {
 	for _, in := range upstream(nil, side.Input) {
-		t := in.Table
-		if t == nil || !t.IsFilled() {
-			continue
-		}
 		// Nobody expects a job to follow a file, so only a database gets this warning.
-		if !t.IsFiles() && !t.Destination.ReadOnce {
+		if t := in.Table; t != nil && t.IsFilled() && !t.IsFiles() && !t.Destination.ReadOnce {
 			l.report.WarnOnce(r.Pos, "the job reads "+t.Name+" once, at its first start, so the join never sees a later "+
 				"change; to look up the current rows, write JOIN "+syntax.QuoteName(t.Name)+" FOR SYSTEM_TIME AS OF "+
 				"PROCTIME(), or accept this with '"+connector.ReadOnceOption+"' = 'true' in that table")
 		}
-		if ttl := l.expiry.ofSide(side); r.Join.Kind == relation.Regular && connector.Expires(ttl) {
-			l.report.WarnOnce(r.Pos, "the rows of "+side.Alias+" expire after "+ttl+", and the job never reads "+t.Name+
-				" again; to keep them, "+keepForever(side))
-		}
 	}
-}
-
-// keepForever returns the advice that takes the TTL from a side of a regular join.
-func keepForever(side *relation.Side) string {
-	advice, alias := "", side.Alias
-	if side.Unnamed {
-		advice, alias = "make that side a subquery with an alias such as t, and ", "t"
-	}
-	return advice + "write SELECT /*+ STATE_TTL(" + syntax.QuoteString(alias) + " = '0') */"
 }

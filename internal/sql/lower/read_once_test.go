@@ -33,69 +33,46 @@ func warningsOfQuery(t *testing.T, ttl, query string) string {
 }
 
 func TestAJoinWithATableThatIsReadOnceGetsAWarning(t *testing.T) {
-	const once, expire = "once, at its first start", "the rows of u expire after 1d"
+	const once = "once, at its first start"
 	const grouped = "(SELECT k, COUNT(*) FROM accepted GROUP BY k) u ON e.k = u.k"
 	for _, c := range []struct {
-		ttl, query   string
-		once, expire bool
+		ttl, query string
+		once       bool
 	}{
-		{"0", "e.k FROM events e JOIN units u ON e.k = u.k", true, false},
-		{"0", "e.k FROM units u JOIN events e ON e.k = u.k", true, false},
-		{"0", "e.k FROM events e JOIN keyed u ON e.k = u.k", true, false},
-		{"0", "e.k FROM events e JOIN (SELECT k FROM units WHERE n > 0) u ON e.k = u.k", true, false},
-		{"0", "k FROM events WHERE k IN (SELECT k FROM units)", true, false},
-		{"1 d", "e.k FROM events e JOIN units u ON e.k = u.k", true, true},
-		{"1 d", "e.k FROM events e JOIN accepted u ON e.k = u.k", false, true},
-		{"1 d", "e.k FROM events e JOIN lines u ON e.k = u.k", false, true},
-		{"1 d", "k FROM events WHERE k IN (SELECT k FROM accepted u)", false, true},
-		{"1 d", "e.k FROM events e JOIN " + grouped, false, true},
-		{"1 d", "(SELECT MAX(u.k) FROM accepted u WHERE u.k = e.k) FROM events e", false, true},
+		{"0", "e.k FROM events e JOIN units u ON e.k = u.k", true},
+		{"0", "e.k FROM units u JOIN events e ON e.k = u.k", true},
+		{"0", "e.k FROM events e JOIN keyed u ON e.k = u.k", true},
+		{"0", "e.k FROM events e JOIN (SELECT k FROM units WHERE n > 0) u ON e.k = u.k", true},
+		{"0", "k FROM events WHERE k IN (SELECT k FROM units)", true},
+		{"1 d", "e.k FROM events e JOIN units u ON e.k = u.k", true},
+		{"1 d", "e.k FROM events e JOIN accepted u ON e.k = u.k", false},
+		{"1 d", "e.k FROM events e JOIN lines u ON e.k = u.k", false},
+		{"1 d", "k FROM events WHERE k IN (SELECT k FROM accepted u)", false},
+		{"1 d", "e.k FROM events e JOIN " + grouped, false},
+		{"1 d", "(SELECT MAX(u.k) FROM accepted u WHERE u.k = e.k) FROM events e", false},
 
-		// These follow the advice.
-		{"1 d", "e.k FROM events e JOIN units FOR SYSTEM_TIME AS OF PROCTIME() u ON e.k = u.k", false, false},
-		{"1 d", "/*+ STATE_TTL('u' = '0') */ e.k FROM events e JOIN accepted u ON e.k = u.k", false, false},
-		{"1 d", "/*+ STATE_TTL('u' = '0') */ e.k FROM events e JOIN " + grouped, false, false},
-		{"1 d", "/*+ STATE_TTL('u' = '0') */ (SELECT MAX(u.k) FROM accepted u WHERE u.k = e.k) FROM events e", false, false},
+		// This follows the advice.
+		{"1 d", "e.k FROM events e JOIN units FOR SYSTEM_TIME AS OF PROCTIME() u ON e.k = u.k", false},
 
 		// Both sides end, or both go on.
-		{"1 d", "e.k FROM lines e JOIN units u ON e.k = u.k", false, false},
-		{"1 d", "e.k FROM ending e JOIN units u ON e.k = u.k", false, false},
-		{"1 d", "e.k FROM events e JOIN (SELECT k FROM units UNION ALL SELECT k FROM events) u USING (k)", false, false},
+		{"1 d", "e.k FROM lines e JOIN units u ON e.k = u.k", false},
+		{"1 d", "e.k FROM ending e JOIN units u ON e.k = u.k", false},
+		{"1 d", "e.k FROM events e JOIN (SELECT k FROM units UNION ALL SELECT k FROM events) u USING (k)", false},
 	} {
 		got := warningsOfQuery(t, c.ttl, c.query)
-		if strings.Contains(got, once) != c.once || strings.Contains(got, expire) != c.expire {
+		if strings.Contains(got, once) != c.once {
 			t.Errorf("%+v: got %s", c, got)
 		}
 	}
 }
 
 func TestTheAdviceForATableThatIsReadOnceWorks(t *testing.T) {
-	const nameIt = "make that side a subquery with an alias such as t, and write SELECT /*+ STATE_TTL('t' = '0') */"
-	const hinted = "/*+ STATE_TTL('t' = '0') */ e.k FROM "
-	for _, c := range []struct{ query, advice, followed string }{
-		{
-			"e.k FROM events e JOIN `order` u ON e.k = u.k", "JOIN `order` FOR SYSTEM_TIME AS OF PROCTIME()",
-			"e.k FROM events e JOIN `order` FOR SYSTEM_TIME AS OF PROCTIME() u ON e.k = u.k",
-		},
-		{
-			"e.k FROM events e JOIN (SELECT k AS c FROM accepted) ON e.k = c", nameIt,
-			hinted + "events e JOIN (SELECT k AS c FROM accepted) t ON e.k = c",
-		},
-		{
-			"e.k FROM accepted u JOIN lines l ON u.k = l.k JOIN events e ON e.k = u.k", nameIt,
-			hinted + "(SELECT u.k FROM accepted u JOIN lines l ON u.k = l.k) t JOIN events e ON e.k = t.k",
-		},
-		{
-			"k FROM events WHERE k IN (SELECT k FROM accepted)", "STATE_TTL('accepted' = '0')",
-			"/*+ STATE_TTL('accepted' = '0') */ k FROM events WHERE k IN (SELECT k FROM accepted)",
-		},
-	} {
-		if got := warningsOfQuery(t, "1 d", c.query); !strings.Contains(got, c.advice) {
-			t.Errorf("%s: got %s, want %s", c.query, got, c.advice)
-		}
-		if got := warningsOfQuery(t, "1 d", c.followed); strings.Contains(got, "the job reads") ||
-			strings.Contains(got, "the job never reads") {
-			t.Errorf("%s: got %s", c.followed, got)
-		}
+	const lookup = "JOIN `order` FOR SYSTEM_TIME AS OF PROCTIME()"
+	if got := warningsOfQuery(t, "1 d", "e.k FROM events e JOIN `order` u ON e.k = u.k"); !strings.Contains(got, lookup) {
+		t.Errorf("got %s, want %s", got, lookup)
+	}
+	got := warningsOfQuery(t, "1 d", "e.k FROM events e "+lookup+" u ON e.k = u.k")
+	if strings.Contains(got, "the job reads") {
+		t.Errorf("got %s", got)
 	}
 }

@@ -32,6 +32,8 @@ type expiry struct {
 	versions []*relation.Relation
 	// session is the TTL that the script sets with table.exec.state.ttl.
 	session string
+	// ofUnions has the TTL for the rows of the streams in each union.
+	ofUnions map[*relation.Relation]string
 	// windows has the steps whose rows become final when a window ends. ifAsked has the steps that
 	// would do so if the script set weir.final_windows. Messages recommend that setting for them.
 	windows, ifAsked *analysis.FinalWindows
@@ -42,7 +44,7 @@ type expiry struct {
 func newExpiry(outputs []*relation.Output, session connector.Session) *expiry {
 	e := &expiry{
 		ttl: map[*relation.Relation]string{}, final: map[*relation.Relation]string{},
-		rest: map[*relation.Relation]string{}, session: session.TTL,
+		rest: map[*relation.Relation]string{}, session: session.TTL, ofUnions: keepReadOnce(outputs, session.TTL),
 	}
 	for _, out := range outputs {
 		// These rows go to operators of a YAML pipeline file, which may need the old rows too.
@@ -111,7 +113,7 @@ func (e *expiry) derive(r *relation.Relation) (final string) {
 		final = e.ofJoin(r, final)
 	// A union of a table with a stream stores each record of the stream as a row.
 	case slices.ContainsFunc(r.Union, isStream) && connector.Expires(e.session):
-		e.ttl[r], final = e.session, e.session
+		e.ttl[r], final = e.ofUnions[r], e.ofUnions[r]
 	}
 	e.final[r] = final
 	return final

@@ -22,10 +22,8 @@ type Side struct {
 	// Retime is nil unless a temporal join reads its table at another time than the event time.
 	Retime *eventtime.Retime
 
-	// Alias names the side in a message. Unnamed is true if that is only a description, which no hint
-	// can use: the side is a join, or a subquery in FROM without an alias.
-	Alias   string
-	Unnamed bool
+	// Alias names the side in a message.
+	Alias string
 	// Columns read the fields that the side can carry. Used has, by field, those that an expression
 	// has named. Fields has the names by which Has recognizes the side's columns.
 	Columns []Column

@@ -18,9 +18,8 @@ import (
 type Input struct {
 	*relation.Relation
 	Names *Scope
-	// Alias and Unnamed are as in relation.Side.
-	Alias   string
-	Unnamed bool
+	// Alias names the input in a message or a hint.
+	Alias string
 	// Window is the window, such as a TUMBLE, that the query's GROUP BY can still apply, or nil.
 	Window *eventtime.Window
 	// Closed is set instead of Window for a window over changing rows. The rows have been assigned
@@ -84,7 +83,7 @@ func (in *Input) TimedColumns() []relation.Column {
 // expression first refers to it. at is the position in the script for those fields.
 func NewSide(in *Input, prefix string, at syntax.Pos) *relation.Side {
 	s := &relation.Side{
-		Input: in.Relation, Alias: in.Alias, Unnamed: in.Unnamed,
+		Input: in.Relation, Alias: in.Alias,
 		Used: map[string]relation.Column{}, Fields: relation.FieldSet{},
 	}
 	windows := map[*eventtime.Window]*eventtime.Window{}

@@ -84,7 +84,7 @@ func Check(b *clause.Builder, q clause.Context, def *syntax.Join, left, right *c
 		names = clause.ScopeOf(j.Left.Columns)
 	}
 	return &clause.Input{
-		Relation: r, Names: names, Alias: "the left side", Unnamed: true,
+		Relation: r, Names: names, Alias: "the left side",
 		Times: times, TTL: longerTTL(j.Left.TTL, j.Right.TTL),
 	}
 }

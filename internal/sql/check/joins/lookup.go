@@ -72,7 +72,7 @@ func CheckLookup(b *clause.Builder, q clause.Context, def *syntax.Join, left, ri
 	if r.Updating && !k.OneAtMost() {
 		keyByPosition(r, names.Columns)
 	}
-	return &clause.Input{Relation: r, Names: names, Alias: left.Alias, Unnamed: left.Unnamed, TTL: left.TTL}
+	return &clause.Input{Relation: r, Names: names, Alias: left.Alias, TTL: left.TTL}
 }
 
 // checkLookupClause reports what a lookup in a database cannot have: a repeated alias, METADATA

@@ -37,7 +37,7 @@ func Expand(
 	if r.Updating {
 		keyByPosition(r, columns)
 	}
-	return &clause.Input{Relation: r, Names: clause.ScopeOf(columns), Alias: parent.Alias, Unnamed: parent.Unnamed}
+	return &clause.Input{Relation: r, Names: clause.ScopeOf(columns), Alias: parent.Alias}
 }
 
 // Elements returns the collection that UNNEST reads for its argument, and the columns of an
