@@ -42,6 +42,8 @@ type document struct {
 	// unsetSecrets are the paths of the values that were left out because a variable is not set:
 	// entries of secret mappings, and the addresses of destinations and lookups.
 	unsetSecrets []string
+	// scriptVariables is the argument of ParseLowered.
+	scriptVariables envref.Variables
 	// oddNames are the field names in the file that are not identifiers, such as user-id.
 	oddNames []string
 	// local is true for a trial run. The document then ignores the environment variables that would

@@ -366,6 +366,7 @@ func (d *document) report(faults []topology.Fault) {
 		if slices.Contains(d.unsetSecrets, f.Path) || slices.ContainsFunc(d.unresolved, hasPath) {
 			continue // the value is missing because of an error that is already reported
 		}
+		f.Message = d.withVariables(f.Path, f.Message)
 		fault := d.locate(f)
 		// Only an error inside an expression has a line, which counts within that expression.
 		if f.Line > 0 {

@@ -39,8 +39,8 @@ type Upgrade struct {
 	To   checkpoint.Release `json:"to"`
 	// Instances is the number of instances before the upgrade.
 	Instances int `json:"instances"`
-	// Comparison says what the new pipeline does with the state. If it has refusals, From and To are
-	// not set, and the upgrade must not continue.
+	// Comparison says what the new pipeline does with the state. If it has refusals, From and To may
+	// not be set, and the upgrade must not continue.
 	Comparison *ops.Comparison `json:"comparison"`
 	// Resumed is true if an earlier command has recorded the upgrade.
 	Resumed bool `json:"resumed"`
@@ -88,7 +88,7 @@ func (j *Job) PlanUpgrade(ctx context.Context, version string) (u *Upgrade, err 
 		return nil, err
 	}
 	u.startFrom(all)
-	return u, nil
+	return u, u.checkNulls(ctx, all[0].Revision)
 }
 
 // noRequest fails while a rollback or a rebuild is pending.

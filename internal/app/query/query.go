@@ -223,7 +223,7 @@ func (s *session) compile(local *lower.Local) (*lower.Pipeline, *config.Config, 
 	if err != nil {
 		return nil, nil, err
 	}
-	c, err := config.ParseWith("", text, s.Verbs)
+	c, err := config.ParseLowered(text, s.Verbs, p.Variables)
 	if invalid := new(config.InvalidError); errors.As(err, &invalid) {
 		for _, f := range invalid.Faults {
 			// A limit that could not be read stays 0, and ends the query. A limit that is only too

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/contracts/implied"
+	"github.com/weirstream/weir/internal/formats/envref"
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/function"
 	"github.com/weirstream/weir/internal/sql/syntax"
@@ -49,6 +50,8 @@ type Binder struct {
 	// SuppliesValues is true once an expression has needed a value that an operator supplies, such as
 	// the seed of RAND(); see expr.IsSupplied.
 	SuppliesValues bool
+	// Variables are those that env() has read.
+	Variables envref.Variables
 	// Digits decides whether timestamps keep their digits below a millisecond. It is nil outside a
 	// script, where a cast has the very type that it states.
 	Digits *syntax.Digits
@@ -106,7 +109,7 @@ func (b *Binder) Bind(names Resolver, e *syntax.Expr) *expr.Expr {
 	switch {
 	case bound != nil:
 	case e.Kind == syntax.Literal:
-		b.warnOfVariable(e)
+		b.checkReference(e)
 		bound = expr.New(expr.Literal, e.Text, e.Type)
 	case e.Kind == syntax.Cast:
 		bound = b.explicitCast(e, b.Bind(names, e.Args[0]))

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"unicode/utf8"
 
+	"github.com/weirstream/weir/internal/formats/envref"
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/sql/types"
@@ -37,18 +38,29 @@ func (b *Binder) variable(e *syntax.Expr) *expr.Expr {
 	case !utf8.ValidString(value):
 		return b.Fail(e.Pos, "environment variable %s is not valid UTF-8", name)
 	case isSet:
-		return expr.StringLiteral(value)
 	case len(e.Args) == 2:
-		return expr.StringLiteral(e.Args[1].Text)
+		value = e.Args[1].Text
+	default:
+		return b.Fail(e.Pos, "environment variable %s is not set; set it, or give a default with env('%[1]s', 'value')", name)
 	}
-	return b.Fail(e.Pos, "environment variable %s is not set; set it, or give a default with env('%[1]s', 'value')", name)
+	if read := (envref.Variable{Name: name, Value: value}); !slices.Contains(b.Variables, read) {
+		b.Variables = append(b.Variables, read)
+	}
+	return expr.StringLiteral(value)
 }
 
-// warnOfVariable warns if a literal seems to refer to the environment. Literals expand no variables,
-// because plans and checkpoints would show their values. The message leaves out a default value.
-func (b *Binder) warnOfVariable(literal *syntax.Expr) {
-	if found := variableReference.FindStringSubmatch(literal.Text); found != nil {
-		b.Warnf(literal.Pos, "a query does not expand ${%s}, and uses these very characters; "+
+// checkReference reports a literal that seems to refer to the environment. Literals expand no
+// variables, because plans and checkpoints would show their values. If the variable is set, the script
+// surely means its value, so that is an error. Otherwise the literal may be a template, as in
+// REPLACE(body, '${name}', name), and gets a warning. The message leaves out a default value.
+func (b *Binder) checkReference(literal *syntax.Expr) {
+	for _, found := range variableReference.FindAllStringSubmatch(literal.Text, -1) {
+		report := b.Warnf
+		// Outside a script, the literal may be the value that env() has read.
+		if _, isSet := os.LookupEnv(found[1]); isSet && b.Digits != nil {
+			report = b.Errorf
+		}
+		report(literal.Pos, "a query does not expand ${%s}, and uses these very characters; "+
 			"for a value that plans may show, write env('%[1]s'); to hash with a secret, "+
 			"write hmacSHA256(value, secretEnv('%[1]s')); if you mean the characters, write '$' || '{%[1]s}'", found[1])
 	}

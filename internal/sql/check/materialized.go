@@ -44,7 +44,7 @@ func writeView(c *checker, v *syntax.View) {
 	def, insert := withColumnsOf(c, rows, syntax.CreateTable{Name: name, Query: whole})
 	def.OfView = true
 	def.Options = connector.WithViewDefaults(v.Options, c.Report)
-	def.PrimaryKey = keyOfView(c, v, rows)
+	def.PrimaryKey, def.DerivesKey = keyOfView(c, v, rows), v.PrimaryKey == nil
 	if start.hasNewErrors(c) {
 		return
 	}

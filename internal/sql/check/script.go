@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/weirstream/weir/internal/formats/envref"
 	"github.com/weirstream/weir/internal/sql/check/catalog"
 	"github.com/weirstream/weir/internal/sql/check/clause"
 	"github.com/weirstream/weir/internal/sql/check/ranks"
@@ -22,6 +23,8 @@ type Script struct {
 	// SuppliesValues is true if the script calls a function such as RAND(). The plan then gets a
 	// separate operator that computes the value, as it does for a call of a user's function.
 	SuppliesValues bool
+	// Variables are those that the script reads with env().
+	Variables envref.Variables
 	// DigitsMatter is true if the script has a type such as TIMESTAMP(6), which Catalog.InMillis
 	// would cut to milliseconds. Package lower then also builds that form of the pipeline.
 	DigitsMatter bool
@@ -168,7 +171,7 @@ func checkWith(
 	c.script.Tables = c.tables.All
 	c.script.DigitsMatter = digits.Matter
 	c.script.named = c.visible
-	c.script.SuppliesValues = c.SuppliesValues
+	c.script.SuppliesValues, c.script.Variables = c.SuppliesValues, c.Variables
 	return &c.script
 }
 

@@ -131,6 +131,7 @@ var tuning = []string{
 // derivedKeys are the keys of sources and sinks that the columns and the other options decide.
 var derivedKeys = []string{
 	"from", "key", "table", "fields", "format", "key_format", "key_type", "envelope", "omit", "column_types", "view",
+	"not_null", "key_not_null",
 }
 
 // Parse reads the options of a table.

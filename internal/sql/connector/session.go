@@ -38,7 +38,8 @@ type Session struct {
 	MiniBatch bool
 	// Batch is true if all inputs end, and no row is late.
 	Batch bool
-	// OnNull is ERROR or DropNull if INSERT enforces NOT NULL, and otherwise empty.
+	// OnNull is what INSERT does with a null for a NOT NULL column: ERROR, DropNull or WriteNull. It is
+	// empty for the default, with which the sink refuses the null.
 	OnNull string
 	// Zone is the name of the time zone, or empty for UTC.
 	Zone string
@@ -49,8 +50,8 @@ type Session struct {
 	SessionLimits []Setting
 }
 
-// DropNull is the value of Session.OnNull that leaves a row out.
-const DropNull = "DROP"
+// DropNull is the value of Session.OnNull that leaves a row out, and WriteNull the one that writes it.
+const DropNull, WriteNull = "DROP", "IGNORE"
 
 // Forever is the TTL of state that never expires.
 const Forever = "0s"
@@ -84,7 +85,7 @@ func ParseSession(list []syntax.Option, report *syntax.Report) Session {
 	s.FinalWindows = o.choose("weir.final_windows", "true", "false") == "true"
 	s.BoundedJoins = o.choose("weir.bounded_joins", "true", "false") == "true"
 	s.Zone = o.timeZone()
-	s.OnNull = o.choose("table.exec.sink.not-null-enforcer", "ERROR", DropNull)
+	s.OnNull = o.choose("table.exec.sink.not-null-enforcer", "ERROR", DropNull, WriteNull)
 	s.MiniBatch = o.choose("table.exec.mini-batch.enabled", "true", "false") == "true"
 	s.Batch = o.choose("execution.runtime-mode", "streaming", "automatic", "batch") == "batch"
 	// The next three options are only validated. No value that they accept changes the results of a

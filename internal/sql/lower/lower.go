@@ -31,6 +31,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/formats/envref"
 	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/internal/sql/analysis"
 	"github.com/weirstream/weir/internal/sql/check"
@@ -105,6 +106,8 @@ type Pipeline struct {
 	NullFilters []string
 	// Tables describes the table of each sink in Upserts, by the name of the sink.
 	Tables map[string]*scriptnames.Table
+	// Variables are those that the script reads with env().
+	Variables envref.Variables
 	// DeclaredViews names the views of the script.
 	DeclaredViews []string
 	// Probes has, with Options.Local, an entry for each aggregate without GROUP BY. An aggregate
@@ -201,6 +204,7 @@ func Lower(o Options, report *syntax.Report) *Pipeline {
 	p := &Pipeline{
 		Lines: map[string]int{}, Document: newDocument(report), DeclaredViews: o.Script.Views(), options: o,
 		relations: map[string]*relation.Relation{}, views: map[string]string{}, lineStarts: lineStarts(o.Text),
+		Variables: o.Script.Variables,
 	}
 	l := lowering{
 		Options: o, Pipeline: p, root: section{doc: &p.Document, value: p.Root}, built: map[*relation.Relation]stream{},

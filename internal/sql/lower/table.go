@@ -200,6 +200,7 @@ func (l *lowering) output(out *relation.Output) {
 		sink := l.add(l.sinks, l.sinks, relation.Result, r.Pos, describe(r.Facts))
 		sink.setFrom(s.names)
 		sink.set("topic", ResultTopic)
+		writeNotNull(sink, out)
 		return
 	}
 	l.requireOptions(t)
@@ -210,6 +211,7 @@ func (l *lowering) output(out *relation.Output) {
 		l.served = append(l.served, &servedOutput{Output: out, sink: sink})
 	}
 	l.sinkOptions(sink, out)
+	writeNotNull(sink, out)
 	writeMetadata(sink, out)
 	allowTopics(sink, t.Choice)
 	l.encodeKeys(sink, t)

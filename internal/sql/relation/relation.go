@@ -203,6 +203,8 @@ type Output struct {
 	First *syntax.Order
 	// KeepsRows is true if ON CONFLICT DO NOTHING leaves the existing rows of a database table alone.
 	KeepsRows bool
+	// NotNull names the fields, and KeyNotNull the members of the key, for which the sink refuses null.
+	NotNull, KeyNotNull []string
 	// Metadata has the columns of Relation that set the topic, the timestamp or the headers of a record.
 	Metadata []syntax.ColumnDef
 	// Whole is set for an INSERT of all rows and columns of a view. If the target is served, clients

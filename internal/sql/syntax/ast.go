@@ -42,6 +42,8 @@ type CreateTable struct {
 	Alters bool
 	// OfView is true for the table that the checker makes for a materialized view.
 	OfView bool
+	// DerivesKey is true if PrimaryKey comes from the query of that view, and so may be null.
+	DerivesKey bool
 
 	Name        Name
 	IfNotExists bool

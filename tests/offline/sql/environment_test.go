@@ -28,13 +28,14 @@ func TestAQueryReadsAVariable(t *testing.T) {
 	}
 
 	for value, want := range map[string]string{
-		"'${BLOCKED}'":      "write env('BLOCKED')",
-		"env('UNSET')":      "UNSET is not set; set it, or give a default with env('UNSET', 'value')",
-		"env('BINARY')":     "BINARY is not valid UTF-8",
-		"env()":             "expected env('NAME')",
-		"env(s)":            "expected env('NAME')",
-		"env('${BLOCKED}')": "expected env('NAME')",
-		"env('UNSET', 7)":   "expected env('NAME')",
+		"'${BLOCKED}'":                "write env('BLOCKED')",
+		"env('UNSET')":                "UNSET is not set; set it, or give a default with env('UNSET', 'value')",
+		"env('BINARY')":               "BINARY is not valid UTF-8",
+		"CAST(env('BLOCKED') AS INT)": "variable BLOCKED cannot be read as INT",
+		"env()":                       "expected env('NAME')",
+		"env(s)":                      "expected env('NAME')",
+		"env('${BLOCKED}')":           "expected env('NAME')",
+		"env('UNSET', 7)":             "expected env('NAME')",
 	} {
 		got := ask(t, "SELECT "+value+" FROM t", map[string]string{"t": `{"s":"a"}`}, query.Options{})
 		if !strings.Contains(got, want) {

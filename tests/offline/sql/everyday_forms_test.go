@@ -79,7 +79,7 @@ func TestEverydayFormsOfFlink(t *testing.T) {
 		{setEnforcer + "'DROP'; CREATE TABLE o (k STRING PRIMARY KEY, n BIGINT);" +
 			"INSERT INTO o SELECT town, COUNT(*) FROM t GROUP BY town; SELECT * FROM o", "{k:Ulm,n:1}"},
 		{setEnforcer + "'ERROR';" + intoColumn("INT NOT NULL", "SELECT a.x FROM t a JOIN t b ON a.v = b.v + 1"), "{c:3}"},
-		{intoColumn("INT NOT NULL", "SELECT x FROM t WHERE id = 3"), "{c:null}"},
+		{setEnforcer + "'IGNORE';" + intoColumn("INT NOT NULL", "SELECT x FROM t WHERE id = 3"), "{c:null}"},
 	} {
 		if got := everydayResult(t, c[0]); got != c[1] {
 			t.Errorf("%s\ngives %s, want %s", c[0], got, c[1])
@@ -96,6 +96,7 @@ func TestErrorsOfEverydayForms(t *testing.T) {
 		{rankedTotals + "d ORDER BY SUM(v), 3", "expected 1 to 2"},
 		{setTokyo + selectHour + "RESET;" + selectHour, "applies to the whole script"},
 		{setEnforcer + "'ERROR';" + intoColumn("INT NOT NULL", "SELECT x FROM t"), "the column o.c is NOT NULL"},
+		{intoColumn("INT NOT NULL", "SELECT x FROM t"), "the column c is NOT NULL"},
 		{"CREATE TABLE e (n INT) WITH ('connector' = 'kafak')", "kafka?"},
 	} {
 		if got := everydayResult(t, c[0]); !strings.Contains(got, c[1]) {

@@ -19,7 +19,7 @@ func pairScript(query string) string {
 	const columns = "k INT, n BIGINT, m INT, d DECIMAL(4,1), f DOUBLE, e STRING"
 	const stream = "CREATE TABLE %[1]s (id INT, " + columns + ", pt AS PROCTIME()) " +
 		"WITH ('connector' = 'kafka', 'topic' = '%[1]s', 'format' = 'json');\n"
-	return "SET 'pipeline.name' = 'pairs'; SET 'table.exec.state.ttl' = '0';\n" +
+	return writesNulls + "SET 'pipeline.name' = 'pairs'; SET 'table.exec.state.ttl' = '0';\n" +
 		fmt.Sprintf(stream, "s") + fmt.Sprintf(stream, "z") +
 		"CREATE TABLE u (id INT PRIMARY KEY, " + columns + ") " + upserts + "'u');\n" +
 		"CREATE TABLE counted (p BIGINT, q BIGINT, n BIGINT, PRIMARY KEY (p, q) NOT ENFORCED) " + upserts + "'counted');\n" +

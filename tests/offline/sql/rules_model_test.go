@@ -15,8 +15,11 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// writesNulls lets a sink take the null keys that a random query can have, so that they are compared too.
+const writesNulls = "SET 'table.exec.sink.not-null-enforcer' = 'IGNORE'; "
+
 // ruleTables takes the options for failed and late records.
-const ruleTables = `SET 'pipeline.name' = 'rules';
+const ruleTables = writesNulls + `SET 'pipeline.name' = 'rules';
 CREATE TABLE a (k INT, n BIGINT, m BIGINT, d DECIMAL(4,1), ts TIMESTAMP(3),
   WATERMARK FOR ts AS ts - INTERVAL '2' SECOND) WITH ('connector' = 'kafka', 'topic' = 'a', 'format' = 'json', %[1]s);
 CREATE TABLE b (k INT, n BIGINT, m BIGINT, d DECIMAL(4,1), ts TIMESTAMP(3),

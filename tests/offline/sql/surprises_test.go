@@ -32,7 +32,7 @@ func TestAComparisonWithTheClockWarnsIfRowsLast(t *testing.T) {
 func TestSecretsInQueries(t *testing.T) {
 	t.Setenv("SALT", "key")
 	for value, want := range map[string]string{
-		"SHA256('${SALT}' || s)":             "does not expand ${SALT}",
+		"SHA256('${SALT}' || s)":             "InvalidError: query:1:15: a query does not expand ${SALT}",
 		"hmacSHA256(s, secretEnv('SALT'))":   "9c196e32dc0175f8",
 		"hmacSHA256(s, 'key')":               "the key must be secretEnv",
 		"hmacSHA256(s, secretEnv('NO_KEY'))": "is not set",

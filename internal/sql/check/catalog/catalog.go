@@ -60,13 +60,17 @@ type Tables struct {
 	Inserted []syntax.Name
 }
 
+// isInserted reports whether a statement of the script inserts into t.
+func (d *Tables) isInserted(t *tabledef.Table) bool {
+	return t.Definition.Query != nil || slices.ContainsFunc(d.Inserted, func(name syntax.Name) bool {
+		return len(syntax.MatchNames(name, []string{t.Name})) > 0
+	})
+}
+
 // standIn sets t.File for a table that has no input file, but whose rows the script itself
 // provides. That is a table that generates its rows, or with InMemory one that an INSERT fills.
 // Such a table is then read like a file of its own name.
 func (d *Tables) standIn(t *tabledef.Table) {
-	isInserted := t.Definition.Query != nil || slices.ContainsFunc(d.Inserted, func(name syntax.Name) bool {
-		return len(syntax.MatchNames(name, []string{t.Name})) > 0
-	})
 	// The table is neither a destination, nor print or blackhole (Trial), nor an operator or a
 	// source of a pipeline file (Stream).
 	isTopic := t.Destination == nil && t.Trial == "" && t.Stream == ""
@@ -75,7 +79,7 @@ func (d *Tables) standIn(t *tabledef.Table) {
 	case t.File != "":
 	case t.Generator != nil:
 		t.File = t.Name
-	case d.InMemory && isInserted && isTopic && slices.ContainsFunc(t.Columns, tabledef.IsPhysical):
+	case d.InMemory && d.isInserted(t) && isTopic && slices.ContainsFunc(t.Columns, tabledef.IsPhysical):
 		// Rows that are read like lines have no Kafka key, so the value must have the key's columns too.
 		t.File, t.InMemory, t.ExceptKey = t.Name, true, false
 		// A table without options has no format. With a PRIMARY KEY, treat it as upsert-kafka.

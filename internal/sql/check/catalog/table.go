@@ -100,6 +100,7 @@ func (d *Tables) keyColumns(r *relation.Relation, names []syntax.Name) {
 // metadata of a record. It lists the columns of the value in Table.Fields.
 func (d *Tables) readColumns(r *relation.Relation) {
 	t := r.Table
+	hasSink := d.isInserted(t) && t.Stream == ""
 	var plain []relation.Column
 	for i, def := range t.Columns {
 		switch column := &r.Columns[i]; {
@@ -114,9 +115,9 @@ func (d *Tables) readColumns(r *relation.Relation) {
 		default:
 			column.Read, t.Fields = expr.New(expr.Field, def.Name.Text, def.Type), append(t.Fields, def)
 		}
-		// OnNull is set if the script has asked INSERT to enforce NOT NULL. A schema that is derived
-		// from the columns enforces it too, and would have another encoding without it.
-		enforced := d.Session.OnNull != "" || t.NeedsSchema() && !t.OnLines() && def.Metadata == ""
+		// A sink enforces NOT NULL, unless the script has chosen otherwise with OnNull. A schema that is
+		// derived from the columns enforces it too, and would have another encoding without it.
+		enforced := hasSink || d.Session.OnNull != "" || t.NeedsSchema() && !t.OnLines() && def.Metadata == ""
 		if def.NotNull && !enforced && !slices.Contains(t.KeyIndexes, i) {
 			d.Warnf(def.Name.Pos, "NOT NULL is not enforced; use WHERE %s IS NOT NULL", def.Name.Text)
 		}

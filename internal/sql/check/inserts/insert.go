@@ -39,6 +39,7 @@ func Check(b *clause.Builder, s *syntax.Insert, t *tabledef.Table, r *relation.R
 	}
 	if out != nil {
 		out.KeepsRows = KeepsRows(s, t, r)
+		requireValues(b, s, out, assigned)
 	}
 	return out
 }
@@ -178,5 +179,7 @@ func CheckTrial(b *clause.Builder, s *syntax.Insert, t *tabledef.Table, r *relat
 			r.Columns = append(r.Columns, relation.Column{Name: def.Name.Text, Field: def.Name.Text, Value: value})
 		}
 	}
-	return &relation.Output{Relation: r, Target: t}
+	out := &relation.Output{Relation: r, Target: t}
+	requireValues(b, s, out, assigned)
+	return out
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/internal/report/nearest"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/netting"
 	"github.com/weirstream/weir/topology/internal/compile/rewrite"
 	"github.com/weirstream/weir/topology/internal/compile/shortcut"
 	"github.com/weirstream/weir/topology/internal/compile/views"
@@ -32,6 +33,7 @@ func Compile(r *dag.Registry, spec written.Spec, resolver *schemas.Resolver) (*d
 		graph:   &dag.Graph{Job: spec.Job, Verbs: r, Catalog: resolver.Catalog, Places: spec.Places, Names: spec.Names},
 		schemas: resolver,
 		streams: map[string]*format.Shape{},
+		empty:   map[string]bool{},
 	}
 	resolver.Errorf, c.graph.SQLRules = c.errorf, spec.SQLRules
 	c.graph.Upserts, c.graph.EveryUpdate = spec.Upserts, spec.EveryUpdate
@@ -80,6 +82,7 @@ func Compile(r *dag.Registry, spec written.Spec, resolver *schemas.Resolver) (*d
 	rewrite.Apply(c.graph, options)
 	shortcut.Offer(c.graph, options)
 	encodeBeforeSorting(c.graph)
+	netting.MarkReplacingInputs(c.graph)
 	// These compile the alternative forms of a SQL script. offerMillis comes last, because it also
 	// sets a flag in the graphs that the other two have added.
 	c.offerKeyOrder()
@@ -100,6 +103,10 @@ type compilation struct {
 	// names of all sources and operators of the spec, compiled or not.
 	streams map[string]*format.Shape
 	known   []string
+	// empty has the operators that never have a result. unreached is true while the inputs of the
+	// current operator or sink are among them; see constants.go.
+	empty     map[string]bool
+	unreached bool
 }
 
 // fault records a validation error at a path of the pipeline file.

@@ -35,11 +35,12 @@ func (c *compilation) operators() {
 		if in != nil {
 			node.In = *in
 		}
-		c.streams[o.Name] = nil
+		c.streams[o.Name], c.unreached = nil, c.areEmpty(o.From)
 		if c.verb(path, o, node) && in != nil {
 			c.streams[o.Name] = &node.Out
 			c.checkRowExpressions(node)
 		}
+		c.noteEmpty(node)
 		c.graph.AddOperator(*node)
 		if c.streams[o.Name] != nil {
 			c.addBranches(node)
@@ -142,7 +143,7 @@ func (c *compilation) compile(path string, scope *expression.Scope, source strin
 	if c.spec.SkipSecrets {
 		scope.SkipSecrets()
 	}
-	program, err := scope.Compile(source)
+	program, err := c.compileChecked(path, scope, source)
 	if err == nil {
 		c.graph.ExpressionPaths = append(c.graph.ExpressionPaths, path)
 		c.graph.LacksSecrets = c.graph.LacksSecrets || scope.LacksSecrets()

@@ -332,6 +332,11 @@ type SinkInput struct {
 	Attributes *encode.Attributes
 	// Omission is nil if the sink writes all fields.
 	Omission *encode.Omission
+	// NotNull is nil if the sink writes all nulls.
+	NotNull *encode.NotNull
+	// Replaces is true if each record replaces the previous one of its key, as the updates of a running
+	// aggregate do. It is set only with NotNull.
+	Replaces bool
 	// Topic is topic_from, compiled in TopicScope. Both are nil without it.
 	Topic      *expression.Program
 	TopicScope *expression.Scope

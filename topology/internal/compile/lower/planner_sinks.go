@@ -73,6 +73,7 @@ func (p *planner) endAt(sink, topic string, s *stream) int {
 // for it, they drop fields (Omission), write CSV, convert the format, and omit the key. Each must
 // be a step.Each, a function of one record, because sink_sorted.go combines them into one step.
 func (p *planner) encode(name string, k *dag.SinkNode, in dag.SinkInput, s *stream) *stream {
+	first := len(p.plan.Steps)
 	if o := in.Omission; o != nil {
 		build := func(ctx dag.OperatorContext) (dag.Operator, error) { return step.NewEach(o.New(), ctx.Reject), nil }
 		s = p.append(s, physical.Step{Name: name + ".omit", Role: dag.RoleAttributes, Does: o.Does(), New: build})
@@ -90,6 +91,9 @@ func (p *planner) encode(name string, k *dag.SinkNode, in dag.SinkInput, s *stre
 	}
 	if k.Encoding.OmitsKey {
 		s = p.append(s, omitKeyStep(name))
+	}
+	if in.NotNull != nil { // the values are rows, which always need a step
+		p.plan.Steps[first].New = p.checkingNulls(&in, p.plan.Steps[first].New)
 	}
 	return s
 }

@@ -46,7 +46,11 @@ func ConnectorsOf(spec *Spec) Connectors {
 		c.Sources[s.Name] = digestOf(options)
 	}
 	for _, s := range spec.Sinks {
-		c.Sinks[s.Name] = digestOf(appendArgs([]string{s.Format, s.Key}, s.Encoding))
+		// A check for nulls changes no row that the sink writes.
+		encoding := slices.DeleteFunc(slices.Clone(s.Encoding), func(a verb.Arg) bool {
+			return a.Name == "not_null" || a.Name == "key_not_null"
+		})
+		c.Sinks[s.Name] = digestOf(appendArgs([]string{s.Format, s.Key}, encoding))
 	}
 	return c
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/internal/base/tcp"
 	"github.com/weirstream/weir/internal/formats/duration"
+	"github.com/weirstream/weir/internal/formats/envref"
 	"github.com/weirstream/weir/internal/formats/timetext"
 	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/topology/verb"
@@ -47,6 +48,9 @@ type Spec struct {
 	Upserts []string
 	// NullFilters names the filters with which that script enforces NOT NULL. They count what they drop.
 	NullFilters []string
+	// Variables has the environment variables in each expression, by its path, for messages. The empty
+	// path has those of the script.
+	Variables map[string]envref.Variables
 	// EveryUpdate is true for a job with the guarantee at_least_once. Results must then be written at
 	// once, and not be held back until a checkpoint, unless the option emit asks for that.
 	EveryUpdate bool

@@ -57,6 +57,11 @@ func Properties() []verb.Property {
 				"read, but that are left out of the value.",
 		},
 		{
+			Name: "not_null", Form: verb.Strings, Doc: "Fields of a map or an aggregate for which null is a record " +
+				"error. A row that is replaced before the checkpoint causes no error.",
+		},
+		{Name: "key_not_null", Form: verb.Strings, Doc: "The same for members of a key that is an object."},
+		{
 			Name: "ignore_encryption", Enum: []string{"true", "false"},
 			Doc: "true writes a registered schema although it has a rule to encrypt. Weir encrypts nothing, " +
 				"so by default it refuses such a schema.",

@@ -23,13 +23,7 @@ type Omission struct {
 
 // CompileOmission returns nil if omit has no fields. It reports errors through errorf.
 func CompileOmission(omit verb.Arg, in format.Shape, errorf func(format string, args ...any)) *Omission {
-	o := &Omission{from: in, to: in}
-	if omit.Text != "" {
-		o.names = []string{omit.Text}
-	}
-	for _, item := range omit.Items {
-		o.names = append(o.names, item.Text)
-	}
+	o := &Omission{names: textsOf(omit), from: in, to: in}
 	if o.names == nil {
 		return nil
 	}

@@ -92,10 +92,22 @@ func (r *Run) add(op verb.Operator, apply step.Func) (ok bool) {
 // sink, for exactly the columns of the run's last map. It takes only the records for which isLocal
 // is true, which are those that stay in this subtask.
 func (r *Run) Encode(op verb.Operator, isLocal func(*record.Record) bool) bool {
-	if e, ok := funcOf(op).(*format.Encoder); ok && r.columns != nil && r.has(e.ObjectColumns()) {
-		r.encoder, r.isLocal = op, isLocal
+	apply := funcOf(op)
+	check, isChecked := apply.(Checked)
+	if isChecked {
+		apply = check.Encoder()
 	}
-	return r.encoder != nil
+	if e, ok := apply.(*format.Encoder); !ok || r.columns == nil || !r.has(e.ObjectColumns()) {
+		return false
+	}
+
+	r.encoder, r.isLocal, r.check = op, isLocal, check
+	if isChecked {
+		for _, i := range check.Required() {
+			r.required = append(r.required, r.registers[i])
+		}
+	}
+	return true
 }
 
 // has reports whether the run's rows have the given columns.

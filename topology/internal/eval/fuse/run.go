@@ -35,6 +35,9 @@ type Run struct {
 	// encoder and isLocal are nil unless Encode has succeeded.
 	encoder verb.Operator
 	isLocal func(*record.Record) bool
+	// check is nil unless the encoder refuses nulls. required has the registers of those columns.
+	check    Checked
+	required []*typed.Register
 	progress
 }
 
@@ -115,7 +118,22 @@ func (r *Run) Split(others *record.Batch) {
 }
 
 // Finish completes the step of the encoder.
-func (r *Run) Finish() error { return r.general(r.encoder) }
+func (r *Run) Finish() (err error) {
+	if r.check == nil || len(r.unusual) == 0 && !r.check.HoldsErrors() {
+		return r.general(r.encoder)
+	}
+	// A usual record may replace a row that has failed, also earlier in this batch.
+	r.sift(func(one []record.Record, unusual bool) bool {
+		if !unusual || err != nil {
+			r.check.Replace(&one[0])
+			return true
+		}
+		r.batch.Records = one
+		err = r.encoder.Process(r.batch)
+		return len(r.batch.Records) > 0
+	})
+	return err
+}
 
 // Apply is the step.Func of step 0. It tries the fast path. A tombstone, or a record on which an
 // instruction fails, gets only the first step's own function here, and is noted as unusual.
@@ -170,6 +188,9 @@ func (r *Run) fast(in *record.Record) (keep, ok bool) {
 	var value []byte
 	var err error
 	if r.encode && r.isLocal(in) {
+		if r.check != nil && !r.passesCheck(in.Key) {
+			return false, false
+		}
 		value, err = r.object()
 	} else {
 		r.mixed = true
