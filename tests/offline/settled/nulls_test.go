@@ -35,6 +35,8 @@ func TestASinkRefusesNullsByDefault(t *testing.T) {
 	const column, key = "the column total is NOT NULL", "the column id of the key is NOT NULL"
 	const json = "'value.format' = 'json', 'topic' = 'out'"
 	const upserts = "'connector' = 'upsert-kafka', 'key.format' = 'json', "
+	const csv = "'connector' = 'kafka', 'topic' = 'o', 'format' = 'csv'"
+	const exceptKey = upserts + json + ", 'value.fields-include' = 'EXCEPT_KEY'"
 	into := func(columns, options string) string {
 		return "CREATE TABLE o (" + columns + ") WITH (" + options + "); INSERT INTO o SELECT id, cents FROM payments"
 	}
@@ -47,8 +49,8 @@ func TestASinkRefusesNullsByDefault(t *testing.T) {
 		"sorted":          {"SET 'weir.order' = 'time';" + copyPayments, `{"id":1}`, column},
 		"another key":     {"INSERT INTO totals SELECT MAX(cents), COUNT(*) FROM payments GROUP BY id", `{"id":2}`, key},
 		"appended":        {into("id INT, "+nullable, "'connector' = 'kafka', "+json), `{"id":1}`, column},
-		"csv":             {into("id INT, "+nullable, "'connector' = 'kafka', 'topic' = 'o', 'format' = 'csv'"), `{}`, column},
-		"only in the key": {into("id INT PRIMARY KEY, n INT", upserts+json+", 'value.fields-include' = 'EXCEPT_KEY'"), `{}`, key},
+		"csv":             {into("id INT, "+nullable, csv), `{}`, column},
+		"only in the key": {into("id INT PRIMARY KEY, n INT", exceptKey), `{}`, key},
 		"declared in a view": {
 			"CREATE MATERIALIZED VIEW v (PRIMARY KEY (id)) WITH ('topic' = 'v') AS SELECT id, cents FROM payments", `{}`, key,
 		},

@@ -15,7 +15,7 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// writesNulls lets a sink take the null keys that a random query can have, so that they are compared too.
+// writesNulls lets a sink take the null keys of a query, so that those rows are compared too.
 const writesNulls = "SET 'table.exec.sink.not-null-enforcer' = 'IGNORE'; "
 
 // ruleTables takes the options for failed and late records.

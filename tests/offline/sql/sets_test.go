@@ -29,7 +29,7 @@ func TestSetsContinueAndDelete(t *testing.T) {
 		{"BIGINT", sets, "GROUP BY", "WHERE tier = 'a' GROUP BY", "a,0:1 null,1:1"},
 	} {
 		t.Run(c.changed, func(t *testing.T) {
-			tables := strings.Replace(keyedTables, "j STRING", "j "+c.keyType, 1)
+			tables := writesNulls + strings.Replace(keyedTables, "j STRING", "j "+c.keyType, 1)
 			job, err := offline.Start(load(t, "job.sql", tables+c.query))
 			must(t, err)
 			write := func(key string, value []byte) {

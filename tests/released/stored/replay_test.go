@@ -79,7 +79,9 @@ func newReplay(t *testing.T, f *fixture.Fixture, places fixture.Places, db datab
 	}
 
 	places.Database = db.url
-	return &replay{t: t, fixture: f, places: places, file: f.Unpack(t, places), observer: fixture.Observer{
+	file := f.Unpack(t, places)
+	allowNullKeys(t, file)
+	return &replay{t: t, fixture: f, places: places, file: file, observer: fixture.Observer{
 		T: t, Kafka: broker.Endpoint, Dir: places.Dir, Service: service, Query: db.query,
 		Client: &http.Client{Transport: &http.Transport{DialContext: network.Dial}}, Listen: listenAddress(0),
 	}}

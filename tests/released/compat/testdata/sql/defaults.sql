@@ -22,7 +22,10 @@ CREATE TABLE busy (tag STRING, g INT, n BIGINT, PRIMARY KEY (tag, g));
 INSERT INTO busy SELECT * FROM `busy tags`;
 
 CREATE TABLE subtotals (g INT, level BIGINT, n BIGINT, PRIMARY KEY (g, level));
-INSERT INTO subtotals SELECT g, GROUPING(g), COUNT(*) FROM orders GROUP BY ROLLUP (g);
+INSERT INTO subtotals
+SELECT COALESCE(g, -1), level, SUM(n)
+FROM (SELECT g, GROUPING(g) AS level, COUNT(*) AS n FROM orders GROUP BY ROLLUP (g))
+GROUP BY COALESCE(g, -1), level;
 
 CREATE TABLE overall (name STRING PRIMARY KEY, n BIGINT);
 INSERT INTO overall SELECT 'pairs', COUNT(*) FROM (SELECT DISTINCT tag, v FROM orders);
