@@ -17,10 +17,14 @@ const (
 	eraOperator    = "weir.era"
 	// startsOperator has Written.TableStarts, which an earlier release may leave out in the same way.
 	startsOperator = "weir.table_starts"
+	marksOperator  = "weir.read_marks"
 )
 
 // appendLasting appends the handles that m needs.
 func (m *Manifest) appendLasting(states []record.StateHandle) []record.StateHandle {
+	if len(m.Marks) > 0 {
+		states = append(states, supplement(marksOperator, m.Marks))
+	}
 	if m.Era != (Era{}) {
 		states = append(states, supplement(eraOperator, m.Era))
 	}
@@ -47,6 +51,7 @@ func (m *Manifest) unpackLasting() error {
 		m.cutSupplement(ratesOperator, &m.Rates),
 		m.unpackTableStarts(),
 		m.cutSupplement(eraOperator, &m.Era),
+		m.cutSupplement(marksOperator, &m.Marks),
 	)
 }
 

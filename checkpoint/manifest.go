@@ -11,6 +11,7 @@ import (
 
 	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/internal/formats/digest"
+	"github.com/weirstream/weir/internal/formats/readmark"
 	"github.com/weirstream/weir/internal/remote/store/contract"
 	"github.com/weirstream/weir/internal/report/damage"
 	"github.com/weirstream/weir/internal/report/rates"
@@ -116,6 +117,8 @@ type Manifest struct {
 	Rates  rates.Table `json:"-"`
 	// Era tells since when the job has run this pipeline. It is stored in the same way.
 	Era Era `json:"-"`
+	// Marks tells how old the unread input can be. It is stored in the same way.
+	Marks readmark.List `json:"-"`
 }
 
 // version returns the oldest manifest version that can represent m.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/formats/digest"
+	"github.com/weirstream/weir/internal/formats/readmark"
 	"github.com/weirstream/weir/internal/remote/store/contract"
 	"github.com/weirstream/weir/internal/report/damage"
 	"github.com/weirstream/weir/record"
@@ -39,6 +40,9 @@ const WrittenSavepointVersion = 7
 
 // damageSavepointVersion adds the known damage. It is written only if there is some.
 const damageSavepointVersion = 8
+
+// marksSavepointVersion adds the marks of the positions. It is written only if there is one.
+const marksSavepointVersion = 9
 
 // Savepoint is the state of a job at one committed checkpoint, in a form that depends on no back
 // end, parallelism or other file of the job. It is kept until somebody deletes it. On disk it is a
@@ -87,6 +91,8 @@ type Savepoint struct {
 	Written *Written `json:"written,omitempty"`
 	// Damage is that of the checkpoint, since version 8.
 	Damage damage.List `json:"damage,omitempty"`
+	// Marks are those of the checkpoint, since version 9.
+	Marks readmark.List `json:"read_marks,omitempty"`
 }
 
 // SavedState is the state of one operator.
@@ -107,6 +113,9 @@ type savepointEnvelope struct {
 
 // version returns the oldest version that can hold s.
 func (s *Savepoint) version() int {
+	if len(s.Marks) > 0 {
+		return marksSavepointVersion
+	}
 	if len(s.Damage) > 0 {
 		return damageSavepointVersion
 	}
@@ -151,7 +160,7 @@ func DecodeSavepoint(content []byte) (*Savepoint, error) {
 	if err := json.Unmarshal(content, &version); err != nil {
 		return nil, err
 	}
-	if version.Version < SavepointVersion || version.Version > damageSavepointVersion {
+	if version.Version < SavepointVersion || version.Version > marksSavepointVersion {
 		return nil, fmt.Errorf("version %d of a savepoint: %w", version.Version, ErrVersion)
 	}
 	var e savepointEnvelope

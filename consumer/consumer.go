@@ -79,6 +79,8 @@ type partition struct {
 	// progress and flow are shared between the holder and the subtask.
 	progress progress
 	flow     flow
+	// ends tells how old the unread records can be; see marks.go.
+	ends pastEnds
 	// The holder, a fetcher, owns the following; nobody else touches them while it holds the
 	// partition. next is the offset to fetch, epoch is the leader epoch of the record before it,
 	// and maxBytes is the partition's limit in the next fetch.
@@ -220,18 +222,24 @@ func (c *Consumer) addSource(ctx context.Context, source int32) error {
 	if err != nil {
 		return fmt.Errorf("source %s: %w", s.Name, err)
 	}
+	marks := c.opts.Marks
+	if len(restored) == 0 { // they may belong to a topic that was deleted
+		marks = nil
+	}
 	for p := range int32(len(topic.Partitions)) {
 		if !c.reads(source, p) {
 			continue
 		}
 		if pos, have := restored[p]; have {
-			c.add(source, pos)
+			c.add(source, pos).restoreMark(marks)
 		} else if start, found := starts[p]; found {
 			pos := record.Position{
 				Source: s.Name, Topic: s.Topic, TopicID: record.TopicID(topic.ID), Partition: p, Offset: start, LeaderEpoch: -1,
 			}
 			pos.ClusterID = c.siteOf(s.Topic).id
-			c.add(source, pos).first = at == StartEarliest
+			added := c.add(source, pos)
+			added.first = at == StartEarliest
+			added.restoreMark(marks)
 		}
 	}
 	return nil

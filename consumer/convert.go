@@ -103,7 +103,9 @@ func (p *partition) split(all []byte, d *wire.Decompressor) (f *fetched, err err
 			break
 		}
 		accepted := p.filter.Accept(b)
-		p.noteCompacted(b, accepted)
+		if err = p.checkGap(b, accepted); err != nil {
+			break
+		}
 		if accepted {
 			if err = f.add(b, d); err != nil {
 				break

@@ -49,6 +49,11 @@
 //
 // A bounded run or a repair reads a partition only up to a fixed offset, its bound (bound.go).
 //
+// # Compaction
+//
+// A fetcher reports each gap in the middle of a log to Options.Compacted (compacted.go). It also tells
+// how old the missing records can be (marks.go). The caller decides whether they matter.
+//
 // # Fatal errors
 //
 // Offsets that are gone, a topic deleted and created again, and partitions that disappear end Run

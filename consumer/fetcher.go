@@ -233,6 +233,7 @@ func (f *fetcher) fetch(ctx context.Context, parts []*partition, maxWait time.Du
 		class, err := f.take(ctx, p, got)
 		switch class {
 		case kafka.OK:
+			p.ends.note(got, sent)
 			p.noteProgress(got, sent)
 			p.noteReadable(got, sent, maxWait, took)
 			f.adjustWait(p, got, took)
@@ -384,6 +385,9 @@ func (f *fetcher) take(ctx context.Context, p *partition, got *wire.Fetched) (ka
 	p.stats.highWatermark.Store(got.HighWatermark)
 	p.stats.lastStable.Store(got.LastStable)
 	moved, err := p.convert(got, &f.decompressor)
+	if refused, ok := errors.AsType[refusedGapError](err); ok {
+		return kafka.Stop, refused.error
+	}
 	p.noteResponse(got, moved)
 	switch {
 	case moved:

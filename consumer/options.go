@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/formats/readmark"
 	"github.com/weirstream/weir/record"
 )
 
@@ -36,6 +37,8 @@ type Options struct {
 	// source has positions for only some partitions, the others were added since, and are read from
 	// their earliest offset.
 	Positions []record.Position
+	// Marks has the marks of those positions, from which Gap.Since continues.
+	Marks readmark.List
 	// Skipped, unless it is nil, returns the offsets of the records to leave out in one partition.
 	// start names that partition, and the offset at which reading begins.
 	Skipped func(start record.Position) []int64
@@ -47,9 +50,10 @@ type Options struct {
 	Subtasks int
 	Owner    func(source, partition int32) int
 	Wake     func(subtask int)
-	// Compacted, unless it is nil, is called when a fetch for the lane of a subtask passes records that
-	// compaction has removed. They were at offset or after it. Several goroutines may call it at once.
-	Compacted func(subtask int, offset int64)
+	// Compacted, unless it is nil, is called before a fetch passes a gap. If it returns an error, Run
+	// ends with that, and no later record of the partition is handed on. Several goroutines may call
+	// it at once.
+	Compacted func(Gap) error
 	// NewProducer, unless it is nil, is called by Lane.Poll with the first offset of each run of records
 	// with one producer ID and epoch. In a topic that only one job writes, such a run is a transaction.
 	NewProducer func(subtask int, offset int64)

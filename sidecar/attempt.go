@@ -12,6 +12,7 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/barrier"
+	"github.com/weirstream/weir/internal/formats/readmark"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/control"
@@ -43,6 +44,7 @@ type attempt struct {
 	// idleness collects how long each input partition has been quiet, for the next attempt.
 	idleness finalIdleness
 	cursors  *deliver.Cursors
+	marks    readmark.Collector
 	// tables has the content of the sources that read a file.
 	tables      *tablefiles.Set
 	checkpoints *checkpoints
@@ -172,6 +174,7 @@ func (a *attempt) report(ctx context.Context, r control.Report) error {
 		a.written.add(r.Identity, r.Written)
 	}
 	a.cursors.Update(r.Cursors)
+	a.marks.Add(int64(r.Checkpoint), r.Marks)
 	a.idleness.add(r.Idleness)
 	a.bound.Report(&r)
 	a.tracker.Report(&r)

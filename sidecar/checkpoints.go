@@ -136,8 +136,8 @@ func (c *checkpoints) Prepare(ctx context.Context, done coordinator.Complete) (m
 		Transaction: done.Identity, Groups: a.Plan.Groups, Plan: plan, Outputs: a.Written(),
 		Savepoint: a.Base.Savepoint, Era: a.Era,
 		Positions: slices.Concat(done.Positions, c.unread), States: states, InFlight: done.InFlight,
-		Cursors: a.cursors.List(),
-		Bound:   a.Bound, TableFiles: a.tables.Stored(),
+		Cursors: a.cursors.List(), Marks: a.marks.Take(int64(done.Checkpoint)),
+		Bound: a.Bound, TableFiles: a.tables.Stored(),
 	}
 	a.tracker.Complete(m)
 	a.keeper.Complete(m)

@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/internal/contracts/cutoff"
 	"github.com/weirstream/weir/internal/formats/allowance"
 	"github.com/weirstream/weir/internal/formats/inherited"
+	"github.com/weirstream/weir/internal/formats/readmark"
 	"github.com/weirstream/weir/internal/report/damage"
 	"github.com/weirstream/weir/internal/report/rates"
 	"github.com/weirstream/weir/internal/report/totals"
@@ -106,6 +107,8 @@ type Deploy struct {
 	Manifest   string               `json:"manifest"`
 	Positions  []record.Position    `json:"positions"`
 	States     []record.StateHandle `json:"states"`
+	// Marks has a mark for each position that continues from stored state.
+	Marks readmark.List `json:"read_marks,omitempty"`
 	// Savepoint is the savepoint that the job was restored from, as named to the coordinator, or
 	// "". Restoring is true if no checkpoint has been committed since that restore.
 	Savepoint string `json:"savepoint,omitempty"`
@@ -278,6 +281,8 @@ type Report struct {
 	Losses []damage.Entry      `json:",omitempty"`
 	Totals totals.List         `json:",omitempty"`
 	Rates  []rates.Observation `json:",omitempty"`
+	// Marks are those of the subtask's positions.
+	Marks readmark.List `json:",omitempty"`
 }
 
 // Failed reports that a worker's part of an attempt has failed.

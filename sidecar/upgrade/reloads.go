@@ -89,6 +89,7 @@ func (r *Rebuild) readIncidents(ctx context.Context, former *checkpoint.Manifest
 	}
 	defer client.Close()
 	for _, in := range list {
+		in.Requested = slices.Contains(r.options.Reload, in.Table)
 		f, err := findIncident(ctx, client, in, former)
 		if err != nil {
 			return err
@@ -150,9 +151,9 @@ func (r *Rebuild) chooseReload(table string, last *checkpoint.Manifest) error {
 		}
 	}
 	if len(starts) == 0 {
-		return &RefusedError{"nothing is changed, because the topic of table " + table + " has neither a truncate " +
-			"nor a new snapshot; let the connector take a blocking snapshot, and run the same command again; " +
-			"flattened rows show a snapshot only with add.fields=op,source.snapshot in the transform"}
+		return &RefusedError{"nothing is changed, because the topic of table " + table + " is not compacted, and " +
+			"has neither a truncate nor a new snapshot; let the connector take a blocking snapshot, and run the same " +
+			"command again; flattened rows show a snapshot only with add.fields=op,source.snapshot in the transform"}
 	}
 	maps.Copy(r.reloads, starts)
 	return nil

@@ -70,6 +70,12 @@ func (j *Job) PlanUpgrade(ctx context.Context, version string) (u *Upgrade, err 
 	if err != nil || len(u.Comparison.Refusals) > 0 {
 		return u, err
 	}
+	if expired, err := j.findExpired(ctx, u.last); err != nil {
+		return nil, fmt.Errorf("looking for gaps in the topics of the tables: %w", err)
+	} else if expired != nil {
+		u.Comparison.Refusals = []error{expired}
+		return u, nil
+	}
 	if u.To.Revision, err = revision.Of(&j.Settings); err != nil {
 		return nil, err
 	}

@@ -81,7 +81,7 @@ At the end, the command compares the database tables with their topics, and repa
 		"input tables whose rows come from the job's state, and not from their topics")
 	countLateFlag(f, &c.options.CountLate)
 	f.StringSliceVar(&c.options.Reload, "reload", nil,
-		"input tables that keep only the rows since their latest truncate or snapshot")
+		"input tables that keep only the rows of their compacted topic, or those since a truncate or snapshot")
 	f.BoolVar(&c.options.InJob, "in-job", false, "let the job replay the history, which stops its results meanwhile")
 	f.BoolVar(&c.yes, "yes", false, "do not ask for confirmation")
 	f.BoolVar(&c.cancel, "cancel", false, "withdraw the rebuild, unless its corrections have begun")

@@ -10,7 +10,7 @@ import (
 )
 
 // This file has the flag --reload of weir rebuild, which deletes the rows that an input table has
-// lost without a delete: in a truncate, a new snapshot or a recreated topic.
+// lost without a delete: in a truncate, a new snapshot, a recreated topic or an expired tombstone.
 
 const reloadFlag = "--reload"
 

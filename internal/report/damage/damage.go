@@ -44,6 +44,9 @@ const (
 	// Input is for a state that has missed or repeated input. A repair covers it if the replay
 	// starts before the damage, and finds all its input.
 	Input Kind = "input"
+	// Deletes is Input for a table whose compacted topic may have lost unread tombstones. The topic
+	// still has all rows, so a reload needs no new snapshot.
+	Deletes Kind = "deletes"
 	// Permanent is for damage that no repair covers, such as lost records of an append topic. The
 	// exceptions are a skipped record and a new snapshot of a table that is later reloaded.
 	Permanent Kind = "permanent"

@@ -50,8 +50,8 @@ func damagedResults(s *Status) *Diagnosis {
 		text += " To correct the rows, run weir rebuild FILE --also " + strings.Join(slices.Compact(rebuild), ",") + "."
 	}
 	if len(reload) > 0 {
-		text += " After a truncate or a complete new snapshot, run weir rebuild FILE --reload " +
-			strings.Join(reload, ",") + "."
+		text += " If the topic is compacted, or has a truncate or a complete new snapshot, " +
+			"run weir rebuild FILE --reload " + strings.Join(reload, ",") + "."
 	}
 	text += " To accept the results as they are, run weir acknowledge FILE " + strings.Join(ids, " ")
 	return &Diagnosis{Level: Degraded, Text: text}

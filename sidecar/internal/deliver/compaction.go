@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"math"
-	"strings"
 	"time"
 
 	"github.com/weirstream/weir/consumer"
@@ -18,11 +17,8 @@ import (
 // destination needs every record. This file watches the topic's settings, so that loss.go can tell
 // which removals matter.
 
-const (
-	cleanupPolicy = "cleanup.policy"
-	// compactionTimeout limits one check of the topic's settings.
-	compactionTimeout = 10 * time.Second
-)
+// compactionTimeout limits one check of the topic's settings.
+const compactionTimeout = 10 * time.Second
 
 // watchCompaction repeats checkCompaction until ctx ends.
 func (r *reader) watchCompaction(ctx context.Context, cluster *kafka.Cluster) {
@@ -40,12 +36,15 @@ func (r *reader) checkCompaction(ctx context.Context, cluster *kafka.Cluster) {
 
 	// An error is ignored. Even if the settings are unknown, a loss is still reported when the
 	// consumer finds that records were removed.
-	all, _ := cluster.TopicSettings(ctx, []string{r.sink.Topic}, cleanupPolicy, tombstones.RetentionKey)
+	all, _ := cluster.TopicSettings(ctx, []string{r.sink.Topic}, tombstones.PolicyKey, tombstones.RetentionKey)
 	config, known := all[r.sink.Topic]
-	compacts := strings.Contains(config[cleanupPolicy], "compact")
+	compacts := tombstones.IsCompacted(config)
 	switch {
 	case r.Keyed:
 		r.keepsTombstones.Store(known && !compacts)
+		if known {
+			r.retention.Store(tombstones.Retention(config))
+		}
 		r.locateExpiry(ctx, cluster, tombstones.Expiry(config, time.Now()))
 	// The settings could not be read, so r.compacted keeps its value.
 	case !known:

@@ -175,12 +175,16 @@ func (p *partition) noteCompacted(offset int64) {
 	case !p.reader.Keyed:
 		loss = fmt.Sprintf("compaction has removed records from offset %d on before they were read", offset)
 	case p.losses.mayMissDelete(offset):
-		loss = fmt.Sprintf("compaction has removed unread records from offset %d on that are older than "+
-			"delete.retention.ms, so deleted rows may remain; empty the destination and fill it again", offset)
+		loss = missedDeletes(offset)
 	default:
 		return
 	}
 	p.reportLoss(loss, p.mayLose(offset))
+}
+
+func missedDeletes(offset int64) string {
+	return fmt.Sprintf("compaction has removed unread records from offset %d on that are older than "+
+		"delete.retention.ms, so deleted rows may remain; empty the destination and fill it again", offset)
 }
 
 // checkMovedKeys reports a loss if an old value in records has a key that belongs to another

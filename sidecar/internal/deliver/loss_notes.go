@@ -40,6 +40,9 @@ type history struct {
 	AcceptedStart int64 `json:"accepted_start,omitempty"`
 	// Loss describes the first loss that nobody has accepted, or is empty.
 	Loss string `json:"loss,omitempty"`
+	// CaughtUp is the time of readmark.Mark for a keyed destination of a compacted topic, rounded up;
+	// see expired.go. An earlier release ignores it.
+	CaughtUp time.Time `json:"caught_up,omitzero"`
 }
 
 // loadHistories gives each partition its stored history, once per attempt.

@@ -20,6 +20,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/tests/consenttest"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 // cursorAt is a destination that takes all records. It has stored this offset, or none if it is 0.
@@ -96,6 +97,7 @@ func (j *lossJob) wantReport(to target, want string, acceptLoss ...string) strin
 	}
 
 	s := &settings.Settings{Logger: slog.New(slog.DiscardHandler), AcceptLoss: acceptLoss}
+	s.Kafka.Network = virtual.NetworkOf(t)
 	s.Kafka.Brokers, s.Timeouts.Start = f.Brokers(), time.Minute
 	r := newReader(s, &c.Graph.Sinks[0], to)
 	r.catalog, r.width = j.catalog, len(f.Offsets("out"))
@@ -293,7 +295,7 @@ func TestALossNoteOfVersion1(t *testing.T) {
 	}
 
 	began := time.Date(2026, 1, 31, 8, 0, 0, 0, time.UTC)
-	want := lossNote{lossNoteVersion, "postgres", "out", 2, history{began, 90, 7, "records are gone"}}
+	want := lossNote{lossNoteVersion, "postgres", "out", 2, history{began, 90, 7, "records are gone", time.Time{}}}
 	var got lossNote
 	if err := json.Unmarshal(golden, &got); err != nil || got != want {
 		t.Errorf("read %+v: %v", got, err)

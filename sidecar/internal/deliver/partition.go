@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/consumer"
 	"github.com/weirstream/weir/internal/base/backoff"
 	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/internal/formats/readmark"
 	"github.com/weirstream/weir/internal/remote/destination"
 	"github.com/weirstream/weir/internal/remote/destination/decode"
 	"github.com/weirstream/weir/record"
@@ -32,6 +33,8 @@ type partition struct {
 	fetched chan struct{}
 	losses  losses
 	grant   atomic.Pointer[grant]
+	// markAt is Consumer.Mark for this partition. It is set before each run.
+	markAt func(offset int64) readmark.Mark
 	// halted is true once the partition is out of delivery for the rest of the attempt. It belongs
 	// to the goroutine of the reader.
 	halted bool
@@ -137,6 +140,7 @@ func (p *partition) deliver(ctx, calls context.Context, b destination.Batch) err
 // or a write fails. It returns the number of records that the writer has taken, also after an
 // error.
 func (p *partition) write(ctx, calls context.Context, b destination.Batch) (taken int, err error) {
+	p.noteCaughtUp()
 	if err := p.saveHistory(ctx); err != nil {
 		return 0, err
 	}

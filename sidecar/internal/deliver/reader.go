@@ -16,6 +16,7 @@ import (
 	"github.com/weirstream/weir/internal/base/backoff"
 	"github.com/weirstream/weir/internal/base/sleep"
 	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/formats/readmark"
 	"github.com/weirstream/weir/internal/remote/destination"
 	"github.com/weirstream/weir/internal/remote/destination/decode"
 	"github.com/weirstream/weir/internal/remote/service"
@@ -74,6 +75,9 @@ type reader struct {
 	// keepsTombstones is true while the topic of a keyed destination is known not to be compacted.
 	// Compaction then cannot have removed a tombstone, so checkMovedKeys has nothing to check.
 	keepsTombstones atomic.Bool
+	// retention is nil unless the topic of a keyed destination is known to be compacted. It is then
+	// how long the topic keeps its tombstones.
+	retention atomic.Pointer[time.Duration]
 	// width is the number of the topic's partitions that all instances together deliver. It is set
 	// only for a destination that stores its own cursors.
 	width int
@@ -198,6 +202,8 @@ func (r *reader) consume(ctx, calls context.Context, cluster *kafka.Cluster) err
 	r.problem.Store(nil)
 	running, ctx := errgroup.WithContext(ctx)
 	for i, p := range active {
+		at := record.SourcePartition{Partition: p.number}
+		p.markAt = func(offset int64) readmark.Mark { return c.Mark(at, offset) }
 		running.Go(func() error { return p.run(ctx, calls, c.Lane(i)) })
 	}
 	running.Go(func() error {
@@ -232,7 +238,8 @@ func (r *reader) consumerOptions(active []*partition) consumer.Options {
 			{Name: r.sink.Name, Topic: r.sink.Topic, AcceptLoss: r.acceptsGap},
 		},
 		Positions: cursors, Subtasks: len(active), Wake: func(lane int) { signal(active[lane].fetched) },
-		Compacted:   func(lane int, offset int64) { active[lane].noteCompacted(offset) },
+		Compacted:   func(gap consumer.Gap) error { return active[gap.Subtask].checkGap(gap) },
+		Marks:       marksOf(active),
 		NewProducer: func(lane int, offset int64) { active[lane].collector.noteStart(offset) },
 		Owner: func(_, number int32) int {
 			if lane := slices.IndexFunc(active, func(p *partition) bool { return p.number == number }); lane >= 0 {
@@ -247,7 +254,8 @@ func (r *reader) consumerOptions(active []*partition) consumer.Options {
 }
 
 // halt takes a partition out of the reader if err concerns only that one and would occur again: the
-// records at its cursor are gone, or a record batch is damaged. It reports whether it did.
+// records at its cursor are gone, tombstones after it have expired, or a record batch is damaged. It
+// reports whether it did.
 func (r *reader) halt(err error) bool {
 	var number int32
 	if gap, ok := errors.AsType[*consumer.GapError](err); ok {
@@ -255,6 +263,8 @@ func (r *reader) halt(err error) bool {
 	} else if damaged, ok := errors.AsType[*consumer.UnreadableError](err); ok {
 		number, err = damaged.Partition, fmt.Errorf("the record batch at offset %d cannot be read: %w",
 			damaged.Offset, damaged.Cause)
+	} else if expired, ok := errors.AsType[*expiredError](err); ok {
+		number, err = expired.gap.At.Partition, expired
 	} else {
 		return false
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/weirstream/weir/barrier"
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/formats/readmark"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/sidecar/coordinator"
@@ -43,6 +44,7 @@ type round struct {
 	coordinator *coordinator.Coordinator
 	tables      []checkpoint.TableFile
 	texts       topology.PlanTexts
+	marks       readmark.Collector
 	// committed is the ID of the round's latest committed checkpoint, or 0.
 	committed atomic.Int64
 }
@@ -117,6 +119,7 @@ func (n *round) deploy(ctx context.Context) error {
 
 func (n *round) report(ctx context.Context, r control.Report) error {
 	n.tracker.Report(&r)
+	n.marks.Add(int64(r.Checkpoint), r.Marks)
 	return n.coordinator.Report(ctx, r.Report)
 }
 
@@ -169,6 +172,7 @@ func (n *round) Prepare(ctx context.Context, done coordinator.Complete) (record.
 		Checkpoint: done.Checkpoint, Parent: done.Checkpoint - 1, Attempt: done.Attempt, Run: n.at.Run,
 		Created: time.Now().UTC(), Groups: n.at.Plan.Groups, Plan: plan, Outputs: n.at.Written(), TableFiles: n.tables,
 		Positions: slices.Concat(done.Positions, n.at.UnreadPositions()), States: states, InFlight: done.InFlight,
+		Marks: n.marks.Take(int64(done.Checkpoint)),
 	}
 	n.tracker.Complete(m)
 	return n.replay.env.Catalog.Write(ctx, m)

@@ -87,6 +87,7 @@ type Deployment struct {
 	// lateness has the counts of late records that earlier acknowledgements have reported.
 	lateness reportedLateness
 	losses   losses
+	gaps     *gapGuard
 	rates    rateReader
 }
 
@@ -222,12 +223,14 @@ func (dep *Deployment) buildConsumer(ctx context.Context) (err error) {
 	set := dep.env.Settings
 	asking, cancel := progress.WithTimeout(ctx, set.Timeouts.Start, failure.ErrStartTimeout)
 	defer cancel()
+	dep.gaps = newGapGuard(dep)
 	dep.consumer, err = consumer.New(asking, dep.env.Kafka, consumer.Options{
 		Sources:   inputs.ForConsumer(set, dep.deploy.Edit, dep.plan.Sources, dep.deploy.Positions),
 		Positions: inputs.WithoutDeleted(set.Graph, dep.plan.Sources, dep.deploy.Positions), Ends: dep.deploy.Ends,
 		Subtasks: dep.plan.Subtasks, Wake: dep.wake, Owner: dep.owner, Skipped: dep.seeks().Unconditional().Skipped,
 		Prefetch: set.Buffers.Prefetch, FetchBytes: set.Buffers.FetchBytes, MaxWait: set.Buffers.FetchWait,
 		Linger: linger(set), Discovery: set.Discovery, Omits: dep.filterRedriven(), Lost: dep.losses.ofSource,
+		Marks: dep.deploy.Marks, Compacted: dep.gaps.check,
 		UnheardAfter: unreachableTimeout(set), MissingAfter: set.Timeouts.Missing, Logger: set.Logger,
 	})
 	// sameRemotes fails if this instance reaches other Kafka clusters than the coordinator does. Its
@@ -344,6 +347,7 @@ func (dep *Deployment) acknowledge(ctx context.Context, r task.Report) error {
 	flushed := record.CheckpointID(dep.flush.done.Load())
 	full := control.Report{Report: r, Flushed: flushed, Cursors: dep.deliveries.Snapshot(ctx, r.Checkpoint, r.Subtask)}
 	full.Losses = append(dep.losses.list(), dep.newSnapshots(&r)...)
+	full.Marks = dep.gaps.marksOf(dep.consumer, &r)
 	full.Totals, full.Rates = dep.totalsOf(r.Subtask), dep.ratesOf(r.Subtask)
 	if dep.env.Settings.ExactlyOnce() {
 		full.Identity = dep.identities.get(r.Checkpoint)
@@ -412,6 +416,7 @@ func (dep *Deployment) Run(ctx context.Context) error {
 	dep.warnOfWaitingSeeks()
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return dep.consumer.Run(ctx) })
+	g.Go(func() error { return dep.gaps.run(ctx, dep.endIdleness) })
 	dep.runOutputs(ctx, g)
 	g.Go(func() error {
 		dep.outputConfigs().watch(ctx, dep.env.Settings.Discovery)

@@ -47,7 +47,11 @@ func (l *losses) add(reader string, e damage.Entry, cause error) {
 		e.Text = fmt.Sprintf("%s has read records that Kafka has since truncated, such as the offsets %d to %d of %s-%d",
 			reader, gap.End, gap.Wanted-1, gap.Topic, gap.Partition)
 	}
+	l.put(reader, e)
+}
 
+// put replaces the last gap of a reader.
+func (l *losses) put(reader string, e damage.Entry) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.latest == nil {

@@ -33,6 +33,7 @@ func SpecOf(s *settings.Settings, brokers *kafka.Cluster, at *restore.Point) (co
 		Alignment: s.Alignment(), ReportIdle: s.Checkpoint.IdleInterval > 0, FormerOutputs: at.FormerOutputs.Widths(),
 		StartingWatermarks: topology.StartingWatermarks(at.Plan.Blueprint(), at.Transitions, at.Base.Positions),
 	}
+	d.Marks = at.Marks
 	d.ReplayStarts, d.ReplayEnds = at.Replayed()
 	d.Late = allowanceWithin(repair.AllowanceOf(at.WrittenBefore), d.ReplayEnds)
 	d.MatchedJoins = at.Lasting.MatchedJoins()

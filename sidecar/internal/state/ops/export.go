@@ -113,6 +113,7 @@ func (e *export) savepoint(ctx context.Context, name string, ref checkpoint.Ref)
 		Created: time.Now().UTC(), Taken: m.Created, Weir: e.Settings.Version, Checkpoint: m.Checkpoint,
 		Manifest: digest.Manifest.Digest,
 		Groups:   m.Groups, Plan: []byte(m.Plan), Outputs: m.Outputs, Cursors: m.Cursors, Damage: m.Damage,
+		Marks: m.Marks,
 		Positions: slices.SortedFunc(slices.Values(m.Positions), func(a, b record.Position) int {
 			return cmp.Or(cmp.Compare(a.Source, b.Source), cmp.Compare(a.Partition, b.Partition))
 		}),

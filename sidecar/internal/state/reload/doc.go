@@ -5,6 +5,9 @@
 // that lacks rows. In each case, the right table is the one that the records since the incident
 // give. So weir rebuild --reload replays the topic from there, and weir verify tries the same.
 //
+// A job can also miss a tombstone that compaction has removed. The topic then describes the whole
+// table from its beginning on (compacted.go).
+//
 // # What Debezium writes
 //
 // A truncate has no key, and so goes to only one partition. The rows of an initial or a blocking

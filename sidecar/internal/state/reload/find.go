@@ -28,6 +28,9 @@ type Input struct {
 	SkipsErrors bool
 	// Lost is true if the source has read a topic that was deleted since.
 	Lost bool
+	// MissedDeletes is true if the job has passed a gap in which compaction may have removed tombstones.
+	// Requested is true if the user asks to reload the table.
+	MissedDeletes, Requested bool
 	// Reloaded has the starts of earlier reloads.
 	Reloaded tablestart.Set
 	// Ends, unless it is nil, has the offset in each partition from which records are ignored.
@@ -174,10 +177,12 @@ func (s *search) finding(ctx context.Context) *Finding {
 	// If retention has deleted all earlier events, only the job has the rows from before the snapshot.
 	case s.hasEarlier, b.Role == envelope.FirstRow && slices.ContainsFunc(s.partitions(), s.isTrimmed):
 		f.Incident = "topic " + s.Topic + " has a new snapshot"
-	case s.isNew(&s.survey.incremental):
+	case s.isNew(&s.survey.incremental) && !s.MissedDeletes:
 		f.Incident = "topic " + s.Topic + " has an incremental snapshot"
 		f.Forbid("that does not show which rows are gone, as a blocking snapshot would")
 		return f
+	case s.mayHaveMissedDeletes(ctx):
+		return s.afterCompaction(f)
 	default:
 		return nil
 	}
@@ -234,11 +239,18 @@ func (s *search) obstacle(ctx context.Context) string {
 		return "the new topic is empty"
 	case s.mayLackRecords(ctx):
 		return "Kafka may have deleted records that came after that"
-	// Without SkipsErrors, the replay stops at an update whose large value is lost.
-	case s.SkipsErrors && s.events.compacted && s.events.hasPlaceholders:
-		return "compaction may have removed large values that later updates leave out"
+	case s.mayLackLargeValues():
+		return lacksLargeValues
 	}
 	return ""
+}
+
+const lacksLargeValues = "compaction may have removed large values that later updates leave out"
+
+// mayLackLargeValues reports whether a replay may skip an update whose large value is lost. Without
+// SkipsErrors, it stops there.
+func (s *search) mayLackLargeValues() bool {
+	return s.SkipsErrors && s.events.compacted && s.events.hasPlaceholders
 }
 
 // mayLackRecords reports whether retention may have deleted records after the beginning. That is

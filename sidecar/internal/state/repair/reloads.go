@@ -8,7 +8,9 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/internal/formats/tablestart"
+	"github.com/weirstream/weir/internal/report/damage"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/internal/state/reload"
 	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
 	"github.com/weirstream/weir/topology"
@@ -26,6 +28,11 @@ func ReloadsOf(m *checkpoint.Manifest) tablestart.Set {
 	return m.Written.TableStarts
 }
 
+// AllowsReload reports whether a job with these settings can ever reload a source.
+func AllowsReload(s *settings.Settings, source *topology.Source) bool {
+	return AllowsRebuild(s) && !needsEachRecord(source)
+}
+
 // TableInputs describes the topics of the table sources. g is the pipeline that decodes their values.
 func (j *Job) TableInputs(ctx context.Context, g *topology.Graph) (list []reload.Input, _ error) {
 	lost, err := j.lostTopics(ctx)
@@ -41,6 +48,9 @@ func (j *Job) TableInputs(ctx context.Context, g *topology.Graph) (list []reload
 			Table: node.Name, Topic: s.Topic, SkipsErrors: node.OnError.Policy != topology.Fail,
 			Lost: slices.Contains(lost, node.Name), Reloaded: ReloadsOf(j.Last),
 		}
+		in.MissedDeletes = slices.ContainsFunc(j.Last.Damage, func(e damage.Entry) bool {
+			return e.Kind == damage.Deletes && e.Source == node.Name
+		})
 		in.Values, in.HasEvents = node.ChangeEvents()
 		list = append(list, in)
 	}

@@ -110,7 +110,7 @@ func (h damageHeir) topicsAfterEdit(e damage.Entry) []string {
 	hasLeftOut := len(topics) < len(e.Topics)
 	for _, topic := range lasting.TopicsOf(g, e.Source) {
 		isNew := !hasTopic(h.at.formerOutputs(h.last), topic) && !slices.Contains(topics, topic)
-		isWhole := e.Kind == damage.Input && h.replays(e, topic)
+		isWhole := (e.Kind == damage.Input || e.Kind == damage.Deletes) && h.replays(e, topic)
 		if isNew && (hasLeftOut || topology.UseOf(g, topic).Upserts) && !isWhole {
 			topics = append(topics, topic)
 		}

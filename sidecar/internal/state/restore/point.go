@@ -6,6 +6,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/contracts/cutoff"
+	"github.com/weirstream/weir/internal/formats/readmark"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/plans"
 	"github.com/weirstream/weir/sidecar/internal/monitor/lasting"
@@ -40,6 +41,8 @@ type Point struct {
 	// Run names the files of the attempt in the checkpoint store.
 	Run  string
 	Base Base
+	// Marks has a mark for each position that continues from stored state.
+	Marks readmark.List
 	// GroupOffsets are the first positions of new sources, where the coordinator must find them so
 	// that all workers agree. One example is a start at a consumer group's offsets;
 	// newSources.needingOffsets lists all cases.

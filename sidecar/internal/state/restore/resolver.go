@@ -94,6 +94,7 @@ func (r *Resolver) Resolve(ctx context.Context, l Layout, txns *txsink.Transacti
 		p.chooseFeatures,
 		p.forwardWaiting,
 		p.applySeeks,
+		p.findMarks,
 		p.startNewSources,
 		p.findDeliveryOffsets,
 		p.findUntilOffsets,

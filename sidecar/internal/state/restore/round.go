@@ -66,7 +66,8 @@ func ResolveRound(
 	if p.at, err = round.restoreBase(ctx, p.loader(), plan); err != nil {
 		return nil, err
 	}
-	err = runPhases(ctx, p.chooseFeatures, p.forwardWaiting, p.startNewSources, p.findIncompleteWindows, p.findReplayEnd)
+	err = runPhases(ctx,
+		p.chooseFeatures, p.forwardWaiting, p.findMarks, p.startNewSources, p.findIncompleteWindows, p.findReplayEnd)
 	if err != nil {
 		return nil, err
 	}

@@ -60,6 +60,7 @@ func (w *baseWriter) fromCheckpoint(
 	if mergesKeptState(c.Repair, at.Repair) {
 		merged, err := w.migration(at).mergeKeptState(ctx, c, at.continuing)
 		base.States, base.Positions, at.Transitions = merged.states, merged.positions, merged.transitions
+		at.Marks = merged.marks
 		return err
 	}
 	base.States, err = w.migration(at).ofCheckpoint(ctx, c, at.Transitions)

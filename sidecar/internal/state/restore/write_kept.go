@@ -6,6 +6,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/formats/readmark"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/internal/state/repair"
@@ -28,6 +29,7 @@ func mergesKeptState(last, next *checkpoint.Repair) bool {
 type mergedState struct {
 	states      []record.StateHandle
 	positions   []record.Position
+	marks       readmark.List
 	transitions []topology.Transition
 }
 
@@ -68,8 +70,10 @@ func (m migration) mergeKeptState(
 	// only (see keepForms). Set them again for all steps together.
 	m.plan.KeepKeyForms(list)
 	m.plan.KeepLacking(list, func(step string) bool { return former.Holds(step) || replayed.Holds(step) })
-	positions := mergePositions(before, replayed.Manifest, d)
-	return mergedState{states: slices.Concat(keptState, otherState), positions: positions, transitions: list}, nil
+	return mergedState{
+		states: slices.Concat(keptState, otherState), transitions: list,
+		positions: mergePositions(before, replayed.Manifest, d), marks: mergeMarks(former, replayed, d),
+	}, nil
 }
 
 // replayedTransitions tells what becomes of the steps that continue from the replay.
