@@ -147,11 +147,13 @@ func (b *broker) setPolicy(topic, policy string) {
 	}
 }
 
-func (b *broker) alterPolicy(topic, policy string) {
+func (b *broker) alterPolicy(topic, policy string) { b.alter(topic, "cleanup.policy", policy) }
+
+func (b *broker) alter(topic, setting, value string) {
 	request := kmsg.NewPtrIncrementalAlterConfigsRequest()
 	request.Resources = []kmsg.IncrementalAlterConfigsRequestResource{{
 		ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: topic,
-		Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: "cleanup.policy", Value: &policy}},
+		Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: setting, Value: &value}},
 	}}
 	response, err := request.RequestWith(b.t.Context(), b.client)
 	must(b.t, err)

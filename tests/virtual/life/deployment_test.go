@@ -84,16 +84,21 @@ func (d *deployment) formCluster() {
 	d.set("weir.cluster.peers", strings.Join(peers, ","))
 }
 
-// weir starts a command with the file of a script, and with the settings of an instance.
-func (d *deployment) weir(i *instance, stateDir string, s script, args ...string) *process.Process {
+// fileOf writes the file of a script.
+func (d *deployment) fileOf(s script) string {
 	file := filepath.Join(d.t.TempDir(), "job.sql")
 	must(d.t, os.WriteFile(file, []byte(d.settings+d.urls.Replace(s.sql())), 0o600))
 	if s.hasHandler() {
 		file = filepath.Join(filepath.Dir(file), "pipeline.yaml")
 		must(d.t, os.WriteFile(file, []byte(d.pipeline), 0o600))
 	}
+	return file
+}
+
+// weir starts a command with the file of a script, and with the settings of an instance.
+func (d *deployment) weir(i *instance, stateDir string, s script, args ...string) *process.Process {
 	fmt.Fprintln(d.log, "$ weir", strings.Join(args, " "))
-	args = append(args, file, "--state-dir", stateDir, fmt.Sprint("--parallelism=", d.parallelism))
+	args = append(args, d.fileOf(s), "--state-dir", stateDir, fmt.Sprint("--parallelism=", d.parallelism))
 	return process.Start(d.t, d.log, append(args, i.flags...)...)
 }
 

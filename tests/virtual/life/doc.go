@@ -27,6 +27,11 @@
 //   - With the word managed, the job must log in to Kafka, as with a managed service. The operations
 //     refuse, renew and throttle are the faults of such a Kafka.
 //   - grow writes rows to the table members or visitors, adds partitions, and deletes most of them.
+//     On job, rows= does that to both tables before the first start.
+//   - shuffle changes or deletes about half the rows of such a table.
+//   - stop keeps the job down meanwhile. The table may also be grown and compacted, and the job may
+//     crash, or restore a savepoint. It may exit only at a gap after the tombstones have expired. The
+//     life then follows its advice, which must give the right rows.
 //   - churn changes or deletes random rows of such a table, enough to exceed a small cache-mib. With
 //     the word crash, the job is killed while it reads them. The query stacked reads both tables, and
 //     its limit is the seed of random SQL.

@@ -56,6 +56,16 @@ var (
 		"grow TABLE rows=200\nEXPIRE\nrebuild {EDIT|||} CONSENT {in-job|} ROLL",
 		"edit {clubs|crowds}={30..99}\ngrow TABLE rows=200\nEXPIRE\n{rollback|rebuild EDIT} back=1 CONSENT ROLL",
 	}
+	// stops keep the job down for longer or shorter than a table keeps its tombstones. The other entries
+	// let compaction pass a running job, before a restart or a repair reads the gaps.
+	stops = []string{
+		"stop TABLE seconds={11..300} compacted {crash|restore|} {count=5|}",
+		"stop TABLE seconds={0..12} compacted {crash|restore|}",
+		"stop TABLE seconds={0|{11..300}} {compacted|} grown rows={200|200|200|15000} {crash|restore|restore|}",
+		"stop TABLE seconds={11..300} {crash|restore|} {count=5|}",
+		"shuffle TABLE\nEXPIRE\n{kill {wipe|} TRAFFIC|rebuild {EDIT|} {in-job|} ROLL}",
+		"edit {clubs|crowds}={30..99}\nshuffle TABLE\nEXPIRE\n{rollback|rebuild EDIT} back=1 ROLL",
+	}
 	// churns let the state outgrow the cache, and read it back after an edit or a crash.
 	churns = []string{
 		"churn members rows=30000 seed={1..999} {crash|}\nchurn visitors rows=30000 seed={1..999} {crash|}\n" +
@@ -108,6 +118,11 @@ var themes = map[string]theme{
 		job:    "instances=1 parallelism={1|1|2}",
 		always: []string{"totals", "clubs", "crowds"},
 		menu:   growths, length: 2,
+	},
+	"stops": {
+		job:    "instances={1|1|3} parallelism={1..2} rows={0|0|0|{200|200|15000}} seed={1..999}",
+		always: []string{"totals", "clubs", "crowds"},
+		menu:   stops, length: 3,
 	},
 	"memory": {
 		job:    "instances=1 parallelism=1 cache-mib=26",

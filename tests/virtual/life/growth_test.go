@@ -26,7 +26,7 @@ func grows(input string) bool { return input == members || input == visitors }
 // settingsOf lets the tombstones of a growing table expire after 10 seconds, once it is compacted.
 func settingsOf(input string) []string {
 	if grows(input) {
-		return []string{"delete.retention.ms=10000"}
+		return []string{fmt.Sprint("delete.retention.ms=", tombstoneRetention.Milliseconds())}
 	}
 	return nil
 }
@@ -48,19 +48,23 @@ func countRows(table string) *query {
 	}
 }
 
-// grow writes rows, lets the job read them, and adds two partitions. It then deletes all those rows but
-// the last few, and updates or deletes some of the rest of the table. The history gets only the changes
-// of rows that outlive an operation, so the counts in between are not checked.
+// grow lets the job read the rows of a table before that gains partitions.
 func (l *life) grow(o operation) {
-	s, table := l.services, o.topic
-	if !grows(table) {
+	if !grows(o.topic) {
 		l.t.Fatalf("only %s and %s can grow", members, visitors)
 	}
 	l.settle()
+	l.services.grow(o.topic, o.numbers["rows"], func() { l.job.await(l.checkLag) })
+	l.settleCounts(o.topic)
+}
 
+// grow writes rows, calls between, and adds two partitions. It then deletes all those rows but the
+// last few, and updates or deletes some of the rest of the table. The history gets only the changes
+// of rows that outlive an operation, so the counts in between are not checked.
+func (s *services) grow(table string, rows int, between func()) {
 	first := (len(s.history) + 1) * 100_000
 	var inserts, deletes []change
-	for id := first; id < first+o.numbers["rows"]; id++ {
+	for id := first; id < first+rows; id++ {
 		inserts = append(inserts, change{input: table, id: id, amount: s.amount()})
 		deletes = append(deletes, change{input: table, id: id, deleted: true})
 	}
@@ -68,33 +72,40 @@ func (l *life) grow(o operation) {
 	s.keep(s.anchors(table))
 	s.send(inserts[:passing])
 	s.keep(inserts[passing:])
-	l.job.await(l.checkLag)
+	between()
 
-	l.broker.AddPartitions(table, len(l.broker.PartitionInfos(table))+2)
+	s.broker.AddPartitions(table, len(s.broker.PartitionInfos(table))+2)
 	s.keep(s.anchors(table))
-	var updates []change
+	s.keep(s.updates(table))
+	slices.Reverse(deletes[:passing]) // a replay meets these deletes long before their rows
+	s.send(deletes[:passing])
+	// kfake never compacts the last batch of a partition, so further rows follow the tombstones.
+	s.keep(s.rowInEachPartition(table, first+len(inserts)))
+}
+
+// updates changes or deletes about half of the rows of a table.
+func (s *services) updates(table string) (updates []change) {
 	for _, id := range slices.Sorted(maps.Keys(s.history.table(table))) {
 		if id < firstAnchor && s.random.IntN(2) == 0 {
 			updates = append(updates, change{input: table, id: id, amount: s.amount(), deleted: s.random.IntN(3) == 0})
 		}
 	}
-	s.keep(updates)
-	slices.Reverse(deletes[:passing]) // a replay meets these deletes long before their rows
-	s.send(deletes[:passing])
-	// kfake never compacts the last batch of a partition, so further rows follow the tombstones.
-	s.keep(s.rowInEachPartition(table, first+len(inserts)))
-	l.settleCounts(table)
+	return updates
 }
 
 // settleCounts waits for the last rows of the queries over a table, and checks only those.
 func (l *life) settleCounts(table string) {
+	l.markRecomputing(table)
+	l.settle()
+}
+
+func (l *life) markRecomputing(table string) {
 	for _, name := range l.script.names() {
 		if strings.Contains(queries[name].sql, table) {
 			l.outputs[name].recomputing = true
 		}
 	}
 	l.disturbed = true
-	l.settle()
 }
 
 // anchors returns a row for each empty partition of a table; see the comment of services.
@@ -139,6 +150,11 @@ func (s *services) send(changes []change) {
 	count := len(s.broker.PartitionInfos(table))
 	var records []kafkatest.Record
 	for _, c := range changes {
+		if c.deleted {
+			s.deleted[table][c.id] = true
+		} else {
+			delete(s.deleted[table], c.id)
+		}
 		for _, value := range valuesOf(c) {
 			records = append(records, kafkatest.Record{Partition: partitionOf(c.id, count), Key: kafkaKey(c.id), Value: value})
 		}

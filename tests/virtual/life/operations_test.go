@@ -72,6 +72,12 @@ func newLife(t *testing.T, o operation, counts map[string]int) *life {
 	l.job.parallelism = cmp.Or(o.numbers["parallelism"], 1)
 	l.script = l.edited(o)
 	l.trade(o)
+	if rows := o.numbers["rows"]; rows > 0 {
+		for _, table := range []string{members, visitors} {
+			l.services.grow(table, rows, func() {})
+			l.markRecomputing(table)
+		}
+	}
 	l.job.start(l.script)
 	l.settle()
 	return l
@@ -111,6 +117,10 @@ func (l *life) perform(o operation) {
 		l.grow(o)
 	case "churn":
 		l.churn(o)
+	case "shuffle":
+		l.shuffle(o)
+	case "stop":
+		l.stop(o)
 
 	case "kill":
 		l.kill(o)

@@ -52,19 +52,27 @@ func withStock(t *testing.T, test func(*stockJob)) { withScript(t, stockScript, 
 
 // withFlatStock is withStock for flattened rows without marks.
 func withFlatStock(t *testing.T, test func(*stockJob)) {
-	script := strings.NewReplacer("'kafka'", "'upsert-kafka'",
+	withScript(t, flatStockScript(), asPlainRow, test)
+}
+
+func flatStockScript() string {
+	return strings.NewReplacer("'kafka'", "'upsert-kafka'",
 		"'format' = 'debezium-json'", "'key.format' = 'json', 'value.format' = 'json'").Replace(stockScript)
-	withScript(t, script, asPlainRow, test)
+}
+
+func newStockJob(t *testing.T, script string, value func(string, string, int32) []byte) *stockJob {
+	b := newBroker(t)
+	b.CreateExactTopic("stock", partitions)
+	b.createOutput("copied", false)
+	d := newDeployment(t, b.Brokers()[0], 1)
+	j := &stockJob{&life{t: t, broker: b, job: d}, d.instances[0], filepath.Join(t.TempDir(), "job.sql"), value}
+	must(t, os.WriteFile(j.file, []byte(d.settings+script), 0o600))
+	return j
 }
 
 func withScript(t *testing.T, script string, value func(string, string, int32) []byte, test func(*stockJob)) {
 	virtual.Test(t, func(t *testing.T) {
-		b := newBroker(t)
-		b.CreateExactTopic("stock", partitions)
-		b.createOutput("copied", false)
-		d := newDeployment(t, b.Brokers()[0], 1)
-		j := &stockJob{&life{t: t, broker: b, job: d}, d.instances[0], filepath.Join(t.TempDir(), "job.sql"), value}
-		must(t, os.WriteFile(j.file, []byte(d.settings+script), 0o600))
+		j := newStockJob(t, script, value)
 		j.send("first 1", "true 2", "true 3", "true 4", "true 5", "last 6")
 		j.start()
 		j.awaitRows(1, 2, 3, 4, 5, 6)
@@ -103,7 +111,7 @@ func (j *stockJob) expect(status int, line string, parts ...string) string {
 	j.t.Helper()
 	time.Sleep(5 * time.Second) // the job commits its input
 	words := strings.Fields(line)
-	if words[0] != "verify" {
+	if words[0] != "verify" && words[0] != "upgrade" {
 		words = append(words, "--yes")
 	}
 	p := j.weir(words[0], "commands", words[1:]...)

@@ -34,11 +34,14 @@ type services struct {
 	gone map[int]bool
 	// inTopic has the last record of each customer in the present topic.
 	inTopic map[int]change
+	// deleted has the IDs of the deleted rows of each growing table.
+	deleted map[string]map[int]bool
 }
 
 // open writes the first rows of the tables.
 func (s *services) open() {
 	s.gone, s.inTopic = map[int]bool{}, map[int]change{}
+	s.deleted = map[string]map[int]bool{members: {}, visitors: {}}
 	for id := range countryCount {
 		s.write(change{input: countries, id: id})
 	}

@@ -29,7 +29,7 @@ const (
 // POLICY is compact or delete, and QUERY= is the name of a query with its limit.
 var usage = withIncidents(map[string]string{
 	"job": "QUERY= [instances=] [parallelism=] [batch=] [unaligned] [mini-batch] [managed] [request-bytes=]" +
-		" [cache-mib=]" + meanwhile,
+		" [cache-mib=] [rows=]" + meanwhile,
 
 	"trade":       "count= [seed=]",
 	"burst":       "count= [seed=]",
@@ -42,6 +42,8 @@ var usage = withIncidents(map[string]string{
 	"policy":      "TOPIC POLICY",
 	"churn":       "TOPIC rows= [seed=] [crash]",
 	"grow":        "TOPIC rows= [seed=]",
+	"shuffle":     "TOPIC [seed=]",
+	"stop":        "TOPIC seconds= [compacted] [grown] [rows=] [crash] [restore]" + meanwhile,
 
 	"kill":     "[instance=] [wipe]" + meanwhile,
 	"isolate":  "[instance=]" + meanwhile,
