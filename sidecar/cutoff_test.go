@@ -266,17 +266,59 @@ func TestOnlyIncompleteWindowsAreReported(t *testing.T) {
 	}
 }
 
-func TestAnAddedWindowReportsItsFirstRows(t *testing.T) {
+func TestAnAddedWindowSkipsItsPartialPeriod(t *testing.T) {
+	const plain = `plain: {from: s, map: {window_end: "0", n: at}}`
+	for name, c := range map[string]struct {
+		// untimed is true if the source gains its event time with the window.
+		untimed, deleted      bool
+		option, want, warning string
+	}{
+		"stored time":     {want: "0:21 40:1", warning: "window_skipped"},
+		"gained time":     {untimed: true, want: "0:21 40:1", warning: "window_skipped"},
+		"deleted records": {untimed: true, deleted: true, want: "0:21 40:1", warning: "window_skipped"},
+		"partial windows": {option: ", partial_windows: write", want: "0:21 30:1 40:1", warning: "window_partial"},
+	} {
+		virtual.Subtest(t, name, func(t *testing.T) {
+			b := newSalesBench(t)
+			b.sell(21)
+			b.use("earliest", "plain", plain)
+			if c.untimed {
+				b.settings.Graph = b.graphOf(`
+sources: {s: {topic: %s, format: json}}
+operators: {%s}
+sinks: {out: {from: shown, topic: %s}}`, b.in, `shown: {from: s, map: {end: "0", n: at}}`, b.copies)
+			}
+			b.runUntil(1)
+
+			b.sell(25, 35, 50)
+			if c.deleted {
+				if err := b.fake.DeleteRecords(b.in, 0, 1); err != nil {
+					t.Fatal(err)
+				}
+			}
+			b.timing += c.option
+			b.use("earliest", "w", salesCount("w", "window: {size: 10s}"))
+			b.runUntil(len(strings.Fields(c.want)))
+			b.want(c.want, c.warning)
+		})
+	}
+}
+
+// The rows of a window arrive together, so a new step that only groups them lacks none.
+func TestANewReaderOfAnOpenWindowSkipsNothing(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		b := newSalesBench(t)
-		b.sell(21)
-		b.use("earliest", "plain", `plain: {from: s, map: {window_end: "0", n: at}}`)
-		b.runUntil(1)
+		counts := salesCount("h", "window: {size: 10s}")
+		b.sell(21, 25)
+		b.use("earliest", "h", counts)
+		b.runUntil(0)
 
-		b.sell(25, 40)
-		b.use("earliest", "w", salesCount("w", "window: {size: 10s}"))
-		b.runUntil(2)
-		b.want("0:21 30:1", "window_partial")
+		b.sell(28, 40)
+		b.use("earliest", "w", counts+`,
+  c: {from: h, key: key, window: {size: 1ms}, aggregate: {n: sum(n), end: max(window_end)}},
+  w: {from: c, map: {window_end: end, n: n}}`)
+		b.runUntil(1)
+		b.want("30:3", "")
 	})
 }
 

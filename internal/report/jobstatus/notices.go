@@ -135,13 +135,13 @@ func (s *Status) explainNotice(n Notice, cause notice.Cause, ended bool) string 
 func (s *Status) explainWindowNotice(n Notice, cause notice.Cause, subject string) string {
 	switch cause {
 	case notice.WindowCut:
-		return fmt.Sprintf("%s received %s for windows that were open at the start of a source. It skips those "+
-			"windows, because they would be partial. To write them, set %s before they close.",
+		return fmt.Sprintf("%s received %s for windows that were open when a source started or the query was "+
+			"added. It skips those windows, because they would be partial. To write them, set %s before they close.",
 			subject, counted(n.Count, "record"), s.partialWindows())
 	case notice.WindowSkipped:
-		return fmt.Sprintf("%s did not write %s of windows that were open at the start of a source, and would be "+
-			"partial. To get them whole, set a start before those windows, and "+runRebuild+
-			" To write partial rows, set %s.", subject, counted(n.Count, "row"), s.partialWindows())
+		return fmt.Sprintf("%s did not write %s of windows that were open when a source started or the query "+
+			"was added, and would be partial. To get them whole, let the source start before those windows, and "+
+			runRebuild+" To write partial rows, set %s.", subject, counted(n.Count, "row"), s.partialWindows())
 	case notice.WindowPartial:
 		return fmt.Sprintf("%s wrote %s of windows that may be partial: their other records were deleted, "+
 			"skipped, read before the operator was added, or lie after --until. Do not rely on those rows.",

@@ -1,7 +1,9 @@
 package restore
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
@@ -38,11 +40,37 @@ type cutoffFinder struct {
 
 // find returns the cutoffs of the operators, given their transitions in list.
 func (f cutoffFinder) find(ctx context.Context, list []topology.Transition) (cutoff.ByOperator, error) {
+	var failed error
+	resuming := inputs.Resuming(f.settings.Graph, f.positions)
 	cutoffs := graphOf(f.settings, f.plan).Cutoffs(list, func(source string) cutoff.Cutoff {
-		return f.cutoffOf(ctx, source)
+		// A rebuild has its horizons for the windows that lack input.
+		if !resuming[source] || f.scope != nil {
+			return f.cutoffOf(ctx, source)
+		}
+		c, err := f.editCutoff(ctx, source)
+		failed = cmp.Or(failed, err)
+		return c
 	})
 	f.warnOfPartialState()
-	return cutoffs, context.Cause(ctx)
+	return cutoffs, cmp.Or(context.Cause(ctx), failed)
+}
+
+// editCutoff returns the cutoff of a source that continues, for windows that an edit adds. They skip
+// each period of which the job has already read a record.
+func (f cutoffFinder) editCutoff(ctx context.Context, source string) (cutoff.Cutoff, error) {
+	if c, known := f.storedCutoff(source); known {
+		c.Skipped = c.Missed
+		return c, nil
+	}
+
+	// The source gains event time with the window. Missed covers the records that Kafka has deleted
+	// since the job read them. A time in the future must not keep all windows from being written.
+	c, err := f.sampleCutoff(ctx, source)
+	if err != nil {
+		return c, fmt.Errorf("reading the last records of source %s, to find the first whole window: %w", source, err)
+	}
+	c.Skipped = max(c.Skipped, min(c.Missed, time.Now().UnixMilli()))
+	return c, nil
 }
 
 // warnOfPartialState warns of each new source that does not start at its earliest offsets, if it
@@ -65,7 +93,7 @@ func (f cutoffFinder) warnOfPartialState() {
 	}
 }
 
-// cutoffOf returns where the records of a source are incomplete for an operator that starts empty.
+// cutoffOf returns where the records of a new source, or of any in a rebuild, are incomplete.
 // In the result, windows up to Skipped are not written, and windows up to Missed are only reported
 // as incomplete; see package cutoff.
 //
@@ -84,8 +112,8 @@ func (f cutoffFinder) cutoffOf(ctx context.Context, source string) cutoff.Cutoff
 		c.Missed = max(c.Missed, time.Now().UnixMilli())
 	}
 
-	// If the source continues from a checkpoint, the records before its offsets were not skipped by
-	// its start: the job has read them. As in storedCutoff, their windows are then only reported.
+	// A rebuild from a savepoint continues the source. The records before its offsets were not skipped
+	// by its start: the job has read them. As in storedCutoff, their windows are then only reported.
 	if inputs.Resuming(f.settings.Graph, f.positions)[source] {
 		c = c.WithoutSkipping()
 	}

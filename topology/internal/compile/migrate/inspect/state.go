@@ -74,3 +74,13 @@ func WithoutForm(l *aggregate.Layout) *aggregate.Layout {
 	plain.Form, plain.Shared = 0, false
 	return &plain
 }
+
+// Windowed is implemented by the state of a verb that can have windows.
+type Windowed interface{ HasWindows() bool }
+
+// HasWindows reports whether an operator of b groups its input into windows.
+func HasWindows(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
+	state, _ := blueprint.StateOf(blueprint.VerbsOf(b), o) // Compare reports the error
+	w, ok := state.(Windowed)
+	return ok && w.HasWindows()
+}

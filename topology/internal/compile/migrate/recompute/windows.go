@@ -57,7 +57,7 @@ func (p *planner) refillWindows(o *dag.OperatorNode) {
 	if !hadWindows {
 		t.Do(action.Recompute{As: action.TableWindow})
 		t.Warn("", verb.New, fmt.Sprintf("it gets a stored row of %s only when that row changes, so its first windows "+
-			"are incomplete", p.name(stepname.Owner(inspect.TableOf(p.now, o.From[0])))))
+			"are incomplete, and it skips them", p.name(stepname.Owner(inspect.TableOf(p.now, o.From[0])))))
 		return
 	}
 

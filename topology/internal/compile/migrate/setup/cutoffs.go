@@ -1,21 +1,20 @@
 package setup
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/weirstream/weir/internal/contracts/cutoff"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
 )
 
 // If a job starts to read at 9:20, its window from 9:00 to 10:00 has only a part of its records,
 // and would look like a quiet hour. A cutoff is the span of time for which the input is complete. A
 // window that reaches beyond it is skipped by default. This file derives the cutoff of each
 // operator from those of its sources.
-
-// windowed is implemented by the state of a verb that can have windows.
-type windowed interface{ HasWindows() bool }
 
 // Cutoffs returns the cutoffs of the operators with windows. One that continues with its state
 // keeps the stored cutoff. So does an operator with windows over a table, if a backfill computes it
@@ -32,6 +31,7 @@ func Cutoffs(g *dag.Graph, transitions decision.List, ofSource func(name string)
 
 	all := cutoff.ByOperator{}
 	streams := streamCutoffs{graph: g, ofSource: ofSource, known: map[string]cutoff.Cutoff{}}
+	instants := streamCutoffs{graph: g, ofSource: streams.of, known: map[string]cutoff.Cutoff{}, stored: stored}
 	for i := range g.Operators {
 		o := &g.Operators[i]
 		if !hasWindows(o) {
@@ -39,7 +39,11 @@ func Cutoffs(g *dag.Graph, transitions decision.List, ofSource func(name string)
 		}
 
 		c, continues := stored[o.Name]
-		if !continues {
+		switch {
+		case continues:
+		case hasInstants(o):
+			c = new(instants.into(o))
+		default:
 			c = new(streams.into(o))
 		}
 		if c == nil || *c == cutoff.None() {
@@ -57,8 +61,16 @@ func Cutoffs(g *dag.Graph, transitions decision.List, ofSource func(name string)
 
 // hasWindows reports whether the verb of o groups its input into windows.
 func hasWindows(o *dag.OperatorNode) bool {
-	w, ok := o.Compiled.State.(windowed)
+	w, ok := o.Compiled.State.(inspect.Windowed)
 	return ok && w.HasWindows()
+}
+
+// hasInstants reports whether each window of o has the records of a single time. SQL uses such windows
+// to group or rank the rows of an earlier window, which all have the time of its end. If that earlier
+// window continues, it emits all rows of a time or none, so o has no partial period of its own.
+func hasInstants(o *dag.OperatorNode) bool {
+	d, ok := o.Compiled.State.(cutoff.Delayer)
+	return ok && d.LastResult(0) == 0 && d.LastResult(1) == 1
 }
 
 // writesPartialWindows reports whether any source of o has time.partial_windows: write. Merged
@@ -87,6 +99,9 @@ type streamCutoffs struct {
 	graph    *dag.Graph
 	ofSource func(name string) cutoff.Cutoff
 	known    map[string]cutoff.Cutoff
+	// stored, if set, has the cutoffs of the operators that continue. The search ends at those that
+	// have windows.
+	stored cutoff.ByOperator
 }
 
 // into returns the span for which all inputs of o are complete. If o joins a stream with a table,
@@ -94,6 +109,9 @@ type streamCutoffs struct {
 // the first input of o is one too (o.In.Table).
 func (s *streamCutoffs) into(o *dag.OperatorNode) cutoff.Cutoff {
 	c := cutoff.None()
+	if kept, continues := s.stored[o.Name]; continues && hasWindows(o) {
+		return *cmp.Or(kept, &c)
+	}
 	for _, name := range o.Inputs() {
 		if o.In.Table || !s.isTable(name) {
 			c = c.Merge(s.of(name))
