@@ -198,6 +198,7 @@ func TestANewSumOfLastRowsNeedsConsentForEarlierNulls(t *testing.T) {
 	}
 
 	summed := job.options(script("INT", "0, SUM(COALESCE(note, 100))"))
+	summed.DropState = true // the topic keeps the rows of the former query
 	if err := job.Restart(summed); err == nil || !strings.Contains(err.Error(), "an earlier change") {
 		t.Fatalf("got %v, want a refusal", err)
 	}

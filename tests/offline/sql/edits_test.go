@@ -157,6 +157,7 @@ func TestEditsThatNeedEarlierRecordsAreRefused(t *testing.T) {
 		"groups":             replaced(payerSums, "SELECT payer", "SELECT payer / 2", "BY payer", "BY payer / 2"),
 		"groups in a view":   replaced(payerView+"SELECT who, COUNT(*) FROM p GROUP BY who", "payer AS", "amount AS"),
 		"narrower key":       replaced(payerSums, "payer INT", "payer SMALLINT"),
+		"new source":         rewritten(balances, "SELECT id, 0 FROM blocked"),
 		"longer top":         rewritten(largest(2), largest(4)),
 		"alias and argument": replaced(paidSums, "+ 1", "* 100", "total", "cents"),
 		"view and filter":    replaced(bestPayers(2), "sums", "large", "GROUP BY", "WHERE amount > 5000 GROUP BY"),
@@ -179,7 +180,6 @@ func TestEditsThatApplyFromNowOnWarn(t *testing.T) {
 		"argument in a view": replaced(paidSums, "+ 1", "* 100"),
 		"constant in a view": replaced(paidSums, "+ 1", "+ 2"),
 		"filter of a total":  replaced("SELECT 0, SUM(amount) FROM payments WHERE amount > 1", "> 1", "> 5000"),
-		"new source":         rewritten(balances, "SELECT id, 0 FROM blocked"),
 		"filter":             replaced(payerSums, "GROUP BY", "WHERE amount > 5000 GROUP BY"),
 		"inner lookup":       replaced(payerSums, "FROM payments", strings.Replace(ownerLookup, "LEFT ", "", 1)),
 	} {

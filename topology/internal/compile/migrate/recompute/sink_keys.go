@@ -143,7 +143,7 @@ func (p *planner) warnOfFormerKeys(in sinkInput) {
 		})
 		// The former input was a table, which the job keeps but no longer writes to this topic.
 		if table != "" && stays && !stillWrites {
-			p.warn(in, keepsFormerKeys, in.Topic, p.name(former))
+			p.refuse(in, keepsFormerKeys, in.Topic, p.name(former))
 		}
 	}
 }

@@ -93,7 +93,7 @@ func (p *planner) sink(k *blueprint.SinkBlueprint, stream string) error {
 	// An unfinished backfill still had former keys to delete, and the new scan cannot take them
 	// over.
 	if in.replaces && !in.inherits && p.listsFormerKeys(in.Topic) {
-		p.warn(in, "the topic %s may keep keys that the unfinished recomputation would have deleted; "+
+		p.refuse(in, "the topic %s may keep keys that the unfinished recomputation would have deleted; "+
 			"to avoid that, let it end first", k.Topic)
 	}
 	if cause, remedy := p.whyOnlyChanges(in); cause != "" {
@@ -161,7 +161,7 @@ func (p *planner) whyOnlyChanges(in sinkInput) (cause, remedy string) {
 }
 
 // fill makes the backfill write all rows of a stream to a sink. If the topic has former keys that
-// the scan knows, those without a result get tombstones. fill warns of the rows that stay outdated
+// the scan knows, those without a result get tombstones. fill reports the rows that stay outdated
 // or are delivered again.
 func (p *planner) fill(in sinkInput) {
 	sink, reason := backfill.Sink{Name: in.Name, From: in.stream}, "the topic %s is filled from the rows of %s"
@@ -174,7 +174,7 @@ func (p *planner) fill(in sinkInput) {
 	switch {
 	// The scan cannot find the former keys that a flat_map has made, so it writes no tombstones.
 	case in.replaces && p.losesElements(in, within):
-		p.warn(in,
+		p.refuse(in,
 			"the rows of %s come from other lists now, and the topic %s keeps the keys that only the former rows had; "+
 				rebuildOrMove, p.name(in.stream), in.Topic)
 	case in.replaces || in.inherits:
@@ -193,15 +193,12 @@ func (p *planner) fill(in sinkInput) {
 	// Another input has written the topic before, and the scan does not know its keys. In a shared
 	// topic, the keys of other inputs are expected.
 	if !in.replaces && !in.inherits && !in.refills && len(former) > 0 && !in.shared {
-		p.warn(in, keepsFormerKeys, in.Topic, p.name(former[0]))
+		p.refuse(in, keepsFormerKeys, in.Topic, p.name(former[0]))
 	}
 	if p.lacksExpired(in.stream) {
 		p.warn(in, "the rows of %s that have expired are not written", p.name(in.stream))
 	}
-	if in.delivered {
-		p.warn(in, "the job delivers every row of %s with a new id; to avoid that, "+
-			"remove deliver until the recomputation has ended", p.name(in.stream))
-	}
+	p.reportDeliveries(in)
 }
 
 // warnOfMovedRows warns a sink with topic_from (Routed), which chooses a topic for each row. The
