@@ -3,6 +3,7 @@ package sidecar
 import (
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/osprocess"
+	"github.com/weirstream/weir/topology"
 )
 
 type (
@@ -46,6 +47,8 @@ type (
 	SavepointError = failure.SavepointError
 	// SlowMemberError means that one instance delayed a checkpoint until it timed out.
 	SlowMemberError = failure.SlowMemberError
+	// MovedReaderError means that an edit makes a reader miss or repeat records that wait in a step.
+	MovedReaderError = topology.MovedReaderError
 	// NullsError means that the pipeline reads fields that stored rows lack.
 	NullsError = failure.NullsError
 	// StateLossError means that the pipeline cannot keep all stored state.

@@ -87,14 +87,13 @@ func (g *Graph) LateHistory(
 	return explain.LateHistory(g.inner(), before, migrate.Decisions(transitions), positions)
 }
 
-// Rewired returns a warning for each sink and each continuing operator that will miss or repeat the
-// records that wait in another operator. before is the blueprint of the checkpoint, transitions is
-// the result of Compare, and hasEntries reports whether a stored operator has entries.
-func (g *Graph) Rewired(
-	before *Blueprint, transitions []Transition, hasEntries func(operator string) bool,
-) (changes []Change) {
-	return waiting.Rewired(g.inner(), before, migrate.Decisions(transitions), hasEntries)
-}
+// MovedReaderError means that an edit makes a reader miss or repeat the records that wait in an
+// operator.
+type MovedReaderError = convert.MovedReaderError
+
+// RefuseUsualWaiting returns the MovedReaderError with which a restore fails if records wait in the
+// step of t. It returns nil if no reader is moved around that step, or if records seldom wait there.
+func RefuseUsualWaiting(t *Transition) error { return convert.RefuseUsualWaiting(migrate.Decision(t)) }
 
 // MatchInFlight returns a function that finds where stored in-flight records go after an edit. A
 // checkpoint files them under a destination, such as "operator total by shop (price int)". The

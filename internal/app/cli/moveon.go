@@ -50,5 +50,6 @@ func refusesEdit(err error) bool {
 	if ahead, ok := errors.AsType[*refusalAheadError](err); ok {
 		return slices.ContainsFunc(ahead.refusals, refusesEdit)
 	}
-	return errors.As(err, new(*sidecar.StateLossError)) || errors.As(err, new(*sidecar.NullsError))
+	return errors.As(err, new(*sidecar.StateLossError)) || errors.As(err, new(*sidecar.NullsError)) ||
+		errors.As(err, new(sidecar.MovedReaderError))
 }

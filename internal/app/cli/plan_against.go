@@ -51,8 +51,8 @@ func (e *refusalAheadError) Error() string {
 			reason, rebuild = "it would drop state", loss.Rebuild() // the listing of the changes has the details
 			remedy = loss.Remedy
 		}
-		if errors.As(r, new(*sidecar.NullsError)) {
-			reason = "stored rows lack a field that it reads"
+		if nulls, ok := errors.AsType[*sidecar.NullsError](r); ok {
+			reason = nulls.Summary()
 		}
 		reasons, command = append(reasons, reason), append(command, override("run", r))
 	}

@@ -47,7 +47,7 @@ func TestPlanAgainstAFileAgreesWithItsCheckpoint(t *testing.T) {
 				edit   []string
 			}{
 				{exitFine, nil},
-				{exitFine, []string{"count()}", "count(), v: last(key)}", ", format: int64", ""}},
+				{exitDecide, []string{"count()}", "count(), v: last(key)}", ", format: int64", ""}},
 				{exitFine, []string{"  count: {", "  n: {previously: count, ", "from: count", "from: n"}},
 				{exitFine, []string{"-in}", "-in, time: {disorder: 1s}}"}},
 				{exitFine, []string{source, "in: {topic:"}},

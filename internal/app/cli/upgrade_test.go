@@ -125,8 +125,8 @@ func decoded[T any](t *testing.T, text []byte) (doc T) {
 
 func TestUpgradeAndRollbackOfOneInstance(t *testing.T) {
 	r := newRollRig(t)
-	before, after := r.pipeline("old.yaml"), r.pipeline("new.yaml", "count: count()", "count: count(), again: count()",
-		", format: int64", "")
+	before, after := r.pipeline("old.yaml"), r.pipeline("new.yaml", "counts: {from: count,", "counts: {from: again,",
+		"  count: {", "  again: {from: count, key: key, aggregate: {count: count()}}\n  count: {")
 	bad := r.pipeline("bad.yaml", "count: count()", "seen: sum(1)")
 	says := func(line string, status int, texts ...string) []byte {
 		t.Helper()

@@ -116,7 +116,7 @@ func (c *checkpoint) restore(plan *topology.Plan, now time.Time, o *Options) (*c
 	for _, f := range c.inFlight {
 		before.NoteInFlight(f.Handle)
 	}
-	before.Unconverted = o.Unconverted
+	before.Unconverted, before.Dropping = o.Unconverted, o.Dropping
 	next := *c
 	next.states = map[string][]verb.Entry{}
 	transitions := topology.Compare(before, plan.Blueprint(), func(string) bool { return false })
@@ -130,7 +130,8 @@ func (c *checkpoint) restore(plan *topology.Plan, now time.Time, o *Options) (*c
 		return nil, err
 	}
 	// Note in the plan which columns the stored rows lack, for a later edit that reads them.
-	plan.KeepLacking(transitions, func(step string) bool { return len(c.states[step]) > 0 })
+	holds := func(step string) bool { return len(c.states[step]) > 0 }
+	plan.KeepLacking(transitions, holds)
 	next.starting = topology.StartingWatermarks(plan.Blueprint(), transitions, c.positions)
 	copies := topology.NewLookupCopies(plan, before)
 	for _, t := range transitions {
@@ -139,7 +140,11 @@ func (c *checkpoint) restore(plan *topology.Plan, now time.Time, o *Options) (*c
 		if losses := t.Losses(); len(losses) > 0 && !o.DropState && !drained {
 			return nil, fmt.Errorf("the pipeline would lose state: %v", losses[0])
 		}
-		if nulls := t.Nulls(); len(nulls) > 0 && !o.AcceptNulls {
+		// Nor does an added aggregate lack any record if the step is empty.
+		nulls := slices.DeleteFunc(t.Nulls(), func(n topology.Change) bool {
+			return n.Partial && !topology.HasEntries(&t, holds)
+		})
+		if len(nulls) > 0 && !o.AcceptNulls {
 			return nil, fmt.Errorf("the pipeline would read nulls: %v", nulls[0])
 		}
 		if t.Empty {

@@ -56,7 +56,11 @@ type Options struct {
 	// Unconverted names the steps whose stored state is discarded instead of converted, as with
 	// --drop-state.
 	Unconverted []string
-	// AcceptNulls lets Restart continue with stored rows that lack a field which the pipeline reads.
+	// Dropping names the operators that --drop-state would name. It matters only where that flag
+	// changes what a restore does, as for a reader that is moved around waiting records.
+	Dropping []string
+	// AcceptNulls lets Restart continue with stored rows that lack a field which the pipeline reads,
+	// and with added aggregates that lack the earlier records.
 	AcceptNulls bool
 	// FirstForms makes operators without stored state start without shortcuts, as in an earlier
 	// release. Shortcuts are the optimizer's rules that change what is stored.

@@ -21,7 +21,7 @@ func editDistinctFields(t *testing.T, events []event, versions ...string) *offli
 		}
 		must(t, job.Commit(t.Context()))
 		o := job.Options()
-		o.Graph, o.Groups, o.DropState = compile(t, pipeline), 2+i, true
+		o.Graph, o.Groups, o.DropState, o.AcceptNulls = compile(t, pipeline), 2+i, true, true
 		must(t, job.Restart(o))
 		send(t, job, events[len(events)*i/len(versions):len(events)*(i+1)/len(versions)]...)
 	}

@@ -210,7 +210,9 @@ func TestChangedFormulasKeepTheirAccumulators(t *testing.T) {
 				for _, transition := range topology.Compare(job.Plan().Blueprint(), now, func(string) bool { return false }) {
 					plan = append(plan, transition.Changes...)
 				}
-				err := restartAs(t, job, pipeline(c.now))
+				o := job.Options()
+				o.Graph, o.AcceptNulls = compile(t, pipeline(c.now)), strings.Contains(c.says, "from now on")
+				err := job.Restart(o)
 				if !strings.Contains(fmt.Sprint(plan), c.says) || (err != nil) != (c.want == "") {
 					t.Fatalf("the restart gives %v, and the plan is %v, want %q", err, plan, c.says)
 				}

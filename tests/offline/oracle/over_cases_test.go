@@ -132,6 +132,7 @@ func TestOverContinuesAfterEdits(t *testing.T) {
 		}
 		o := job.Options()
 		o.Graph, o.DropState = compile(t, overPipeline(c.now)), !strings.Contains(c.now, "lead")
+		o.AcceptNulls = strings.Contains(c.now, "count()")
 		must(t, job.Restart(o))
 		overFinish(t, job, `{"l":4,"m":9,"s":9} `+c.want)
 	}

@@ -14,8 +14,8 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// Each edit is refused beforehand, or gives the results that its plan announces. WEIR_SEEDS=500 runs
-// the long form.
+// Each edit is refused beforehand, or gives the results that its plan announces. Without a flag, no
+// row has columns from different periods. WEIR_SEEDS=500 runs the long form.
 func TestRandomEditsKeepTheirPromises(t *testing.T) {
 	// least is the percentage of the edits of a kind that must keep the state. Another formula or
 	// length often changes a key downstream, which is refused.
@@ -25,14 +25,18 @@ func TestRandomEditsKeepTheirPromises(t *testing.T) {
 	} {
 		t.Run(string(kind), func(t *testing.T) {
 			t.Parallel()
-			tried, kept := 0, 0
+			tried, kept, flagged := 0, 0, 0
 			forSeeds(t, 12, func(t *testing.T, random *rand.Rand) {
 				tried++
-				if newRandomEdit(random, version{kind: kind}).check(t) {
+				e := newRandomEdit(random, version{kind: kind})
+				if e.check(t) {
 					kept++
 				}
+				if e.needsFlag {
+					flagged++
+				}
 			})
-			t.Logf("%d of %d edits keep the state", kept, tried)
+			t.Logf("%d of %d edits keep the state, and %d need a flag", kept, tried, flagged)
 			allSeeds := os.Getenv("WEIR_SEED") == "" && !testing.Short()
 			if !t.Failed() && allSeeds && (100*kept < least*tried || least == 0 && kept > 0) {
 				t.Errorf("want %d%%", least)
@@ -50,6 +54,8 @@ type randomEdit struct {
 	events     []event
 	read       int
 	watermarks map[string]int64
+	// needsFlag is set by check.
+	needsFlag bool
 }
 
 func newRandomEdit(random *rand.Rand, of version) *randomEdit {
@@ -100,10 +106,12 @@ func (e *randomEdit) divide(events []event) {
 }
 
 // expected returns what the sinks get if the old rows have fill in a new field.
-func (e *randomEdit) expected(fill any) *reference {
-	p := &pause{
-		read: e.read, watermarks: maps.Clone(e.watermarks), emitted: map[string][]item{}, hadW: map[string]bool{}, fill: fill,
-	}
+func (e *randomEdit) expected(fill any) *reference { return e.expectedAfter(&pause{fill: fill}) }
+
+// expectedAfter completes p for this edit, and returns what the sinks get.
+func (e *randomEdit) expectedAfter(p *pause) *reference {
+	p.read, p.watermarks = e.read, maps.Clone(e.watermarks)
+	p.emitted, p.hadW = map[string][]item{}, map[string]bool{}
 	old := e.before.expectedAround(e.events, p)
 	p.over = true
 	m := e.now.expectedAround(e.events, p)
@@ -137,6 +145,7 @@ func (e *randomEdit) check(t *testing.T) bool {
 		func(string) bool { return false }) {
 		for _, c := range transition.Changes {
 			t.Log(c)
+			e.needsFlag = e.needsFlag || c.Loses || c.Nulls
 			if c.Warning && c.Field == "w" && slices.Contains([]editKind{addColumn, readColumn, retypeColumn}, e.kind) {
 				continue // these edits add the aggregate w or change its argument
 			}
@@ -157,6 +166,9 @@ func (e *randomEdit) check(t *testing.T) bool {
 	e.now.checkSinks(t, job, want)
 	if !o.AcceptNulls && !reflect.DeepEqual(e.now.written(want), e.now.written(e.expected(77))) {
 		t.Fatal("the results depend on the nulls in old rows, and the plan does not say so")
+	}
+	if !e.needsFlag && !reflect.DeepEqual(e.now.written(want), e.now.written(e.expectedAfter(&pause{whole: true}))) {
+		t.Error("a new aggregate lacks records that the others in its row have, and the edit needs no flag")
 	}
 	shifts := e.kind == otherBetween && e.now.version.variant%3 == 2
 	if grows := (e.kind == otherBetween || e.kind == otherLength) && (e.now.version.edited || shifts); warns != grows {

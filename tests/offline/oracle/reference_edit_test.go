@@ -23,6 +23,8 @@ type pause struct {
 	// over is true while the new pipeline is computed. fill is the value of w in old rows that lack it.
 	over bool
 	fill any
+	// whole gives a new aggregate the records from before the edit too, which a job cannot do.
+	whole bool
 }
 
 func (p *pause) watermark(name string) int64 {
@@ -88,7 +90,8 @@ func (p *pause) reshaped(n *randomNode, row object) object {
 
 // markAbsorbed marks the input that a new field of the aggregate n has missed.
 func (m *reference) markAbsorbed(n *randomNode, items []item) []item {
-	if p := m.pause; p == nil || !p.over || !n.hasW || p.hadW[n.name] || !strings.Contains(n.text, "aggregate:") {
+	p := m.pause
+	if p == nil || !p.over || p.whole || !n.hasW || p.hadW[n.name] || !strings.Contains(n.text, "aggregate:") {
 		return items
 	}
 	onArrival := strings.Contains(n.text, "size:") && strings.Contains(n.text, "on_close")

@@ -148,7 +148,7 @@ func TestPrunedStateRefusesAChangeThatNeedsOtherFields(t *testing.T) {
 			}
 			restart := func(pipeline string) error {
 				o := job.Options()
-				o.Graph = compile(t, pipeline)
+				o.Graph, o.AcceptNulls = compile(t, pipeline), strings.Contains(c.more, "sum(")
 				return job.Restart(o)
 			}
 			must(t, restart(optimizer(false, pruned)+narrow)) // which must not forget what was pruned

@@ -223,6 +223,7 @@ func TestWindowKeepsItsColumnsWhenOthersAreAdded(t *testing.T) {
 	o := job.Options()
 	o.Graph = compile(t, windowPipeline(window+
 		"aggregate: {least: min(n), kinds: count_distinct(n), fresh: count_distinct(n), most: max(n)}"))
+	o.AcceptNulls = true
 	must(t, job.Restart(o))
 	windowSend(t, job, 1001, "c")
 	expect(t, "rows", windowFinish(t, job), rows{"k": {

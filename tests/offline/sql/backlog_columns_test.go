@@ -112,6 +112,7 @@ func TestWaitingRecordsHaveTheirUnreadColumns(t *testing.T) {
 			return strings.ReplaceAll(overView(columns, sumsOfView, result), busyWatermark, watermark)
 		}
 		j := startBusyBacklog(t, script(withText, "SUM(n)"), 0, 0)
+		j.addsAggregates = true
 		j.deployStalled(script("CAST(m AS STRING) AS b, n", "SUM(n) + COUNT(IF(b IS NULL, 1, NULL))"))
 		j.finish(func(int) string { return strconv.Itoa(busySum) })
 	}
@@ -149,6 +150,7 @@ func TestWaitingRecordsStillLackTheColumnOfAnEarlierEdit(t *testing.T) {
 		t.Run("sums"+watermark, func(t *testing.T) {
 			j := startBusyBacklog(t, script("n", sumsOfView, "SUM(n)"), 0, 0)
 			j.deployStalled(script("m, n", sumsOfView, "SUM(n)"))
+			j.expectRefusalOfAddedAggregates(script("m, n", sumsOfView, sumsWithM))
 			j.deploy(script("m, n", sumsOfView, sumsWithM))
 			j.finish(func(k int) string { return strconv.Itoa(busySum + 100*len(j.unread[k])) })
 		})
@@ -168,6 +170,7 @@ func TestRecordsThatRemainInAnOrderStageAreConverted(t *testing.T) {
 	j.wantRows(0, true)
 
 	o := j.Options()
+	o.AcceptNulls = true // the last two edits add aggregates
 	renamed := overView("n AS b", sumsOfView, "SUM(b)")
 	for _, text := range []string{plain, renamed, plain, overView("m, n", sumsOfView, sumsWithM)} {
 		o.Graph = load(t, "job.sql", text).Graph

@@ -22,6 +22,8 @@ type busyBacklog struct {
 	random *rand.Rand
 	// unread has the partition of each record that the job has yet to read, by key.
 	unread [backlogKeys][]int32
+	// addsAggregates makes deploy pass --accept-nulls.
+	addsAggregates bool
 }
 
 // startBusyBacklog returns a job that has read partition 0 far ahead. ahead is the distance of the column ts
@@ -63,9 +65,20 @@ func startBusyBacklog(t *testing.T, text string, seed uint64, ahead time.Duratio
 // deploy crashes the job, and starts it with another text and other key groups.
 func (j *busyBacklog) deploy(text string) {
 	o := j.Options()
+	o.AcceptNulls = j.addsAggregates
 	o.Graph, o.Random, o.Groups = load(j.t, j.file, text).Graph, j.random, 12-7*j.random.IntN(2)
 	j.Wait(time.Duration(j.random.IntN(2)) * 3 * time.Hour)
 	must(j.t, j.Restart(o))
+}
+
+// expectRefusalOfAddedAggregates checks that a text needs --accept-nulls, and makes deploy pass it.
+func (j *busyBacklog) expectRefusalOfAddedAggregates(text string) {
+	o := j.Options()
+	o.Graph = load(j.t, j.file, text).Graph
+	if err := j.Restart(o); err == nil || !strings.Contains(err.Error(), "would read nulls") {
+		j.t.Fatalf("the start without a flag gives %v", err)
+	}
+	j.addsAggregates = true
 }
 
 func (j *busyBacklog) deliverRest() {
@@ -198,7 +211,7 @@ func TestAnEditWithoutARightResultWaitsForTheBacklog(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			j := startInBacklog(t, "job.sql", edit[0])
 			edited := j.Options()
-			edited.Graph = load(t, "job.sql", edit[1]).Graph
+			edited.Graph, edited.AcceptNulls = load(t, "job.sql", edit[1]).Graph, true
 			j.wantRefusalUntilCaughtUp(edited, edit[2])
 		})
 	}
@@ -268,6 +281,7 @@ func TestANewAccumulatorSkipsWaitingRecordsThatLackItsField(t *testing.T) {
 		for seed := range testrun.Seeds(t, 4) {
 			t.Run(fmt.Sprint(name, " ", seed), func(t *testing.T) {
 				j := startBusyBacklog(t, texts[0], seed, 0)
+				j.expectRefusalOfAddedAggregates(texts[1])
 				for _, text := range texts[1 : 2+seed%2] {
 					j.deploy(text)
 					j.pass(0)
@@ -308,6 +322,7 @@ func narrowSums(watermark, result string) string {
 
 func TestAFormulaThatCannotFailTakesAnEmptyCount(t *testing.T) {
 	j := startBusyBacklog(t, narrowSums("", "SUM(n)"), 0, 0)
+	j.addsAggregates = true
 	j.deploy(narrowSums("", "100 * COUNT(m) + COALESCE(SUM(n) / NULLIF(COUNT(m), 0), 0)"))
 	j.finish(func(k int) string {
 		if count := len(j.unread[k]); count > 0 {
@@ -320,7 +335,7 @@ func TestAFormulaThatCannotFailTakesAnEmptyCount(t *testing.T) {
 func TestThePlanTellsWhatBecomesOfABacklog(t *testing.T) {
 	sums := narrowSums("", "SUM(n)")
 	expectPlanWarning(t, "job.sql", sums, sums, "")
-	expectPlanWarning(t, "job.sql", sums, narrowSums("", "SUM(n) + SUM(m)"), "skip them")
+	expectMixedPeriods(t, "job.sql", sums, narrowSums("", "SUM(n) + SUM(m)"), "only the records from now on")
 	expectPlanWarning(t, "job.sql", busyScript("", busySums), sortedByTime+withWindow(busySums), "they come first")
 }
 
@@ -357,6 +372,7 @@ func TestANewReaderOfTimesWaitsForCarriedRecords(t *testing.T) {
 func TestTheStoredFormOfABacklogAfterAnEdit(t *testing.T) {
 	before := strings.Replace(narrowSums(busyWatermark, "SUM(n)"), ", m FROM", " FROM", 1)
 	j := startBusyBacklog(t, before, 0, -5*time.Hour)
+	j.addsAggregates = true
 	j.deployStalled(narrowSums("", "100 * COALESCE(SUM(COALESCE(m, 7)), 0) + SUM(n)"))
 
 	must(t, j.Restore(storedCheckpoint(t, "testdata/carried-1.json", j.Job), j.Options()))

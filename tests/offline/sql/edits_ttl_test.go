@@ -214,7 +214,7 @@ func TestANewHavingOverANewAggregateNeedsConsent(t *testing.T) {
 	b.start(underATTL(bankScript(sumsByPayer)))
 	b.payAtHour(1, 1, 10)
 	_, err := b.edit(underATTL(bankScript(sumsByPayer + " HAVING COUNT(*) > 0")))
-	if err == nil || !strings.Contains(err.Error(), "the stored keys lack this field") {
+	if err == nil || !strings.Contains(err.Error(), "covers only the records from now on") {
 		t.Errorf("got %v, want a refusal", err)
 	}
 }

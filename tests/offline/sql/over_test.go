@@ -53,7 +53,6 @@ func continueSums(t *testing.T, script string, edit []string, acceptNulls bool) 
 func TestEditsThatKeepTheStateOfOver(t *testing.T) {
 	for name, edit := range map[string][]string{
 		"order of items": {", LEAD(v) OVER w AS next", "", "AS SELECT", "AS SELECT LEAD(v) OVER w AS next,"},
-		"new calls":      {"AS next", "AS next, k, AVG(v) OVER w AS a, ROW_NUMBER() OVER w AS n"},
 		"new alias":      {"AS total", "AS a", "SELECT total", "SELECT a"},
 		"WHERE":          {"FROM readings", "FROM readings WHERE x IS NULL"},
 		"QUALIFY":        {"ORDER BY ts)", "ORDER BY ts) QUALIFY total > 0"},
@@ -62,6 +61,14 @@ func TestEditsThatKeepTheStateOfOver(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) { must(t, continueSums(t, movingSums, edit, false)) })
 	}
+}
+
+func TestAddedCallsOfOverNeedConsent(t *testing.T) {
+	edit := []string{"AS next", "AS next, k, AVG(v) OVER w AS a, ROW_NUMBER() OVER w AS n"}
+	if err := continueSums(t, movingSums, edit, false); err == nil || !strings.Contains(err.Error(), "from now on") {
+		t.Errorf("got %v, want a refusal", err)
+	}
+	must(t, continueSums(t, movingSums, edit, true))
 }
 
 func TestEditsOfOverThatNeedAcceptNulls(t *testing.T) {

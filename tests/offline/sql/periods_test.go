@@ -12,21 +12,32 @@ import (
 // contains want, or with none if want is empty.
 func expectPlanWarning(t *testing.T, file, before, now, want string) {
 	t.Helper()
+	expectChange(t, file, before, now, want, func(c topology.Change) bool { return c.Warning })
+}
+
+// expectMixedPeriods is expectPlanWarning for the refusal of a row that would mix two periods.
+func expectMixedPeriods(t *testing.T, file, before, now, want string) {
+	t.Helper()
+	expectChange(t, file, before, now, want, func(c topology.Change) bool { return c.Partial && c.Nulls })
+}
+
+func expectChange(t *testing.T, file, before, now, want string, counts func(topology.Change) bool) {
+	t.Helper()
 	was, is := load(t, file, before).Graph.Blueprint(), load(t, file, now).Graph.Blueprint()
 
-	warnings := ""
+	found := ""
 	for _, transition := range topology.Compare(was, is, func(string) bool { return false }) {
 		for _, c := range transition.Changes {
 			if c.Loses {
 				t.Errorf("the edit loses state: %v", c)
 			}
-			if c.Warning && is.Operator(c.Operator) != nil {
-				warnings += c.String() + "\n"
+			if counts(c) && is.Operator(c.Operator) != nil {
+				found += c.String() + "\n"
 			}
 		}
 	}
-	if !strings.Contains(warnings, want) || want == "" && warnings != "" {
-		t.Errorf("the warnings are %q, want %q", warnings, want)
+	if !strings.Contains(found, want) || want == "" && found != "" {
+		t.Errorf("the changes are %q, want %q", found, want)
 	}
 }
 
@@ -40,7 +51,7 @@ CREATE TABLE result (shop STRING PRIMARY KEY, total BIGINT, mean BIGINT)
 WITH ('connector' = 'upsert-kafka', 'topic' = 'result', 'key.format' = 'json', 'value.format' = 'json');
 `
 
-func TestAnAddedAggregateWarnsOfMixedPeriods(t *testing.T) {
+func TestAnAddedAggregateNeedsConsent(t *testing.T) {
 	const incomplete, hour = "count() covers only the records from now on", "INTERVAL '1' HOUR"
 	for from, want := range map[string]string{
 		"orders GROUP BY shop":                                         incomplete,
@@ -53,13 +64,14 @@ func TestAnAddedAggregateWarnsOfMixedPeriods(t *testing.T) {
 			script := func(mean string) string {
 				return periodTables + "INSERT INTO result SELECT shop, SUM(n) AS total, " + mean + " FROM " + from
 			}
-			expectPlanWarning(t, "job.sql", script("0"), script("SUM(n) / COUNT(*)"), want)
+			expectMixedPeriods(t, "job.sql", script("0"), script("SUM(n) / COUNT(*)"), want)
+			expectMixedPeriods(t, "job.sql", script("0"), script("SUM(n) / 2"), "")
 			expectPlanWarning(t, "job.sql", script("0"), script("SUM(n) / 2"), "")
 		})
 	}
 }
 
-func TestAnAddedOperatorWarnsOfMixedPeriods(t *testing.T) {
+func TestAnAddedOperatorBesideAnOlderOneNeedsConsent(t *testing.T) {
 	const views = periodTables + `
 CREATE VIEW totals AS SELECT /*+ STATE_TTL('orders' = '0') */ shop, SUM(n) AS total FROM orders GROUP BY shop;
 CREATE VIEW counts AS SELECT /*+ STATE_TTL('orders' = '0') */ shop, COUNT(*) AS c FROM orders GROUP BY shop;
@@ -71,16 +83,17 @@ INSERT INTO result SELECT shop, `
 		"join":       {total, "total, total / c FROM totals JOIN counts USING (shop)", "those of the GROUP BY of totals"},
 		"new source": {total, "total, total / c FROM totals JOIN stocked USING (shop)", ""},
 		"own query":  {total, total + "; INSERT INTO result SELECT shop, c, 0 FROM counts", ""},
+		"union":      {total, total + " UNION ALL SELECT shop, c, 0 FROM counts", ""},
 		"partition": {
 			running + " FROM orders", running + " / COUNT(*) OVER (ORDER BY pt) FROM orders",
 			"those of the OVER of result",
 		},
 	} {
-		t.Run(name, func(t *testing.T) { expectPlanWarning(t, "job.sql", views+c.before, views+c.now, c.want) })
+		t.Run(name, func(t *testing.T) { expectMixedPeriods(t, "job.sql", views+c.before, views+c.now, c.want) })
 	}
 }
 
-func TestChangedAccumulatorsOfAPipelineFileWarn(t *testing.T) {
+func TestAddedAccumulatorsOfAPipelineFileNeedConsent(t *testing.T) {
 	const pipeline = `
 version: 1
 job: shop
@@ -98,13 +111,18 @@ sinks:
 		for fields, want := range map[string]string{
 			"total: sum(n), mean: sum(n) / count()": "count() in mean covers only the records from now on",
 			"total: sum(n), orders: count()":        "orders = count() covers only the records from now on",
-			"total: sum(n * 100)":                   "total = sum(n * 100) also includes sum(n)",
+			"total: sum(n * 100)":                   "",
 			"total: sum( (n) ), half: sum(n) / 2":   "",
 		} {
 			t.Run(options+"/"+fields, func(t *testing.T) {
 				before, now := fmt.Sprintf(pipeline, "total: sum(n)", options), fmt.Sprintf(pipeline, fields, options)
-				expectPlanWarning(t, "job.yaml", before, now, want)
+				expectMixedPeriods(t, "job.yaml", before, now, want)
 			})
 		}
+		t.Run(options+"/formula", func(t *testing.T) {
+			before := fmt.Sprintf(pipeline, "total: sum(n)", options)
+			now := fmt.Sprintf(pipeline, "total: sum(n * 100)", options)
+			expectPlanWarning(t, "job.yaml", before, now, "total = sum(n * 100) also includes sum(n)")
+		})
 	}
 }

@@ -113,11 +113,8 @@ func (b *bankJob) expectNothingLost(stored *topology.Blueprint, script string) {
 	b.t.Helper()
 	now := load(b.t, "job.sql", script).Graph
 	list := topology.Compare(stored, now.Blueprint(), func(string) bool { return false })
-	for _, warning := range now.Rewired(stored, list, func(string) bool { return true }) {
-		b.t.Error(warning)
-	}
-
 	for _, step := range list {
+		must(b.t, topology.RefuseUsualWaiting(&step))
 		for _, c := range step.Changes {
 			if c.Warning || c.Fate != verb.Kept && c.Fate != verb.Migrated {
 				b.t.Error(c)

@@ -2,6 +2,7 @@ package failure
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/weirstream/weir/internal/contracts/consent"
@@ -9,7 +10,8 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// NullsError means that the pipeline reads fields that stored rows lack.
+// NullsError means that the pipeline reads fields that stored rows lack, or adds an aggregate that
+// lacks the records of the stored ones.
 type NullsError struct {
 	// From is the checkpoint or savepoint that has the rows.
 	From string
@@ -29,12 +31,35 @@ func NewNulls(from string, g *topology.Graph) *NullsError {
 
 // Error names the fields and the ways to continue.
 func (e *NullsError) Error() string {
-	var fields []string
+	var fields, partial, problems []string
 	for _, c := range e.Changes {
-		fields = appendNew(fields, e.names.Column(c.Operator, c.Field)+" in "+e.names.Step(c.Operator))
+		if c.Partial {
+			partial = appendNew(partial, "in "+e.names.Step(c.Operator)+", "+c.Reason)
+		} else {
+			fields = appendNew(fields, e.names.Column(c.Operator, c.Field)+" in "+e.names.Step(c.Operator))
+		}
 	}
-	return fmt.Sprintf("%s has stored rows without a value for a field that is new, changed or newly read: %s. "+
-		"Undo the change, or accept null for those rows", e.From, strings.Join(fields, ", "))
+
+	var accepted []string
+	if fields != nil {
+		accepted = append(accepted, "null for those rows")
+		problems = append(problems,
+			"stored rows without a value for a field that is new, changed or newly read: "+strings.Join(fields, ", "))
+	}
+	if partial != nil {
+		accepted = append(accepted, "the partial values")
+		problems = append(problems, "the state of records that an added aggregate would lack: "+strings.Join(partial, "; "))
+	}
+	return fmt.Sprintf("%s has %s. Undo the change, or accept %s",
+		e.From, strings.Join(problems, ". It also has "), strings.Join(accepted, " and "))
+}
+
+// Summary returns the cause in a few words, for a reader who has seen the list of changes.
+func (e *NullsError) Summary() string {
+	if slices.ContainsFunc(e.Changes, func(c topology.Change) bool { return !c.Partial }) {
+		return "stored rows lack a field that it reads"
+	}
+	return "an added aggregate would lack the earlier records"
 }
 
 // OperatorDecides reports that a restart cannot fix the error: an administrator must act.

@@ -159,7 +159,8 @@ func (c *Comparison) compareStarts(
 	return nil
 }
 
-// CompareCheckpoint compares the pipeline with a checkpoint.
+// CompareCheckpoint compares the pipeline with a checkpoint. It reads no entries, and assumes that
+// records wait in each step that has entries and waits for the watermark.
 func CompareCheckpoint(s *settings.Settings, m *checkpoint.Manifest) (*Comparison, error) {
 	from := stored.Checkpoint{Manifest: m}
 	s = stored.Continuing(s, from)
@@ -167,7 +168,9 @@ func CompareCheckpoint(s *settings.Settings, m *checkpoint.Manifest) (*Compariso
 	if err != nil {
 		return nil, err
 	}
-	return compare(s, from, list, m.Cursors), nil
+	c := compare(s, from, list, m.Cursors)
+	c.refuse(stored.CheckAssumedWaiting(s, from, list))
+	return c, nil
 }
 
 // CompareRollback compares the pipeline with a savepoint that replaces last, the last committed
@@ -254,7 +257,6 @@ func compareState(
 	c.Changes = append(c.Changes, s.Graph.KeyFormNotes(list)...)
 	c.Changes = append(c.Changes, topology.MillisNotes(s.Graph)...)
 	c.Changes = append(c.Changes, topology.KeyOrderNotes(s.Graph)...)
-	c.Changes = append(c.Changes, stored.Rewired(s, from, list)...)
 	c.Netted = topology.NewlyNetted(s.Graph, from.Blueprint())
 	c.Ignored = stored.IgnoredFlags(s, from)
 	c.refuse(stored.CheckLoss(s, from, list))

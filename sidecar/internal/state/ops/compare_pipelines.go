@@ -44,6 +44,8 @@ func ComparePipelines(before, now *topology.Graph, name string) (*Comparison, er
 		return nil, err
 	}
 	c := compareState(s, from, list, cursors)
+	waiting := stored.CheckAssumedWaiting(s, from, list)
+	c.refuse(waiting)
 	// Add the effects on inputs and destinations.
 	for _, late := range stored.LateHistory(s, from, list) {
 		late.Reason = "its added input starts at the job's watermark, so any earlier records will be late; " +
@@ -61,6 +63,9 @@ func ComparePipelines(before, now *topology.Graph, name string) (*Comparison, er
 	c.Assumptions = assumptions(before, now, name)
 	if topology.HasMillisForm(before) {
 		c.Assumptions = append(c.Assumptions, "The job keeps all digits of its timestamps, unlike one of an earlier release.")
+	}
+	if waiting != nil {
+		c.Assumptions = append(c.Assumptions, "Records wait in each step that waits for the watermark.")
 	}
 	for _, step := range empty {
 		c.Assumptions = append(c.Assumptions, "The step "+step+" is empty, because no record waits in it.")

@@ -277,14 +277,10 @@ func (l *loader) mergeSeeks(saved seek.History) seek.History {
 
 // checkLoss fails if an operator in list or a cursor loses state, or if the pipeline reads a field
 // that stored rows lack, without the user's consent. It also logs the other effects of the edit,
-// such as an added source whose old records are behind the watermark, or an operator that misses or
-// repeats records because it has another input now.
+// such as an added source whose old records are behind the watermark.
 func (l *loader) checkLoss(at *draft, from stored.State, list []topology.Transition) error {
 	for _, late := range stored.LateHistory(at.continuing, from, at.Transitions) {
 		l.settings.Logger.Warn("the history of an added input is late", "source", late.Operator, "detail", late.Reason)
-	}
-	for _, c := range stored.Rewired(at.continuing, from, at.Transitions) {
-		l.settings.Logger.Warn("a rewired reader misses or repeats records", "reader", c.Operator, "detail", c.Reason)
 	}
 	for _, sink := range topology.NewlyNetted(at.continuing.Graph, from.Blueprint()) {
 		l.settings.Logger.Warn("a sink begins to write net changes", "sink", sink, "detail", topology.NewlyNettedText)
@@ -296,7 +292,7 @@ func (l *loader) checkLoss(at *draft, from stored.State, list []topology.Transit
 	for _, t := range list {
 		for _, c := range t.Changes {
 			if c.Warning {
-				l.settings.Logger.Warn("a change misses or repeats results", "operator", c.Operator, "detail", c.Reason)
+				l.settings.Logger.Warn("an edit has a side effect", "operator", c.Operator, "detail", c.Reason)
 			}
 		}
 	}

@@ -102,8 +102,8 @@ func compare(s *settings.Settings, from State, before *topology.Blueprint) []top
 				t.Changes[i].Reason += "; nothing is lost, because the operator has no entries"
 			}
 			if t.Changes[i].Nulls && empty {
-				t.Changes[i].Nulls, t.Changes[i].Reason =
-					false, "no stored row lacks this field, because the operator has no entries"
+				t.Changes[i].Nulls, t.Changes[i].Partial = false, false
+				t.Changes[i].Reason = "no stored row lacks this field, because the operator has no entries"
 			}
 		}
 	}
@@ -175,14 +175,15 @@ func LateHistory(s *settings.Settings, from State, list []topology.Transition) [
 	return s.Graph.LateHistory(before, list, from.Offsets())
 }
 
-// Rewired returns a warning for each step whose input an edit has connected differently, so that it
-// will miss or repeat records that wait in an operator.
-func Rewired(s *settings.Settings, from State, list []topology.Transition) []topology.Change {
-	before, err := topology.ParseBlueprint(from.Blueprint())
-	if err != nil {
-		return nil // Transitions reports the error
+// CheckAssumedWaiting is for a comparison that reads no entries. It returns the refusal of an edit
+// that moves a reader around a step in which records nearly always wait, if that step has entries.
+func CheckAssumedWaiting(s *settings.Settings, from State, list []topology.Transition) error {
+	for i := range list {
+		if err := topology.RefuseUsualWaiting(&list[i]); err != nil && topology.HasEntries(&list[i], from.Holds) {
+			return InScript(s, EditOf(s, from), list, err)
+		}
 	}
-	return s.Graph.Rewired(before, list, from.Holds)
+	return nil
 }
 
 // Fits reports whether the pipeline of s can keep all of the stored state, without the help of

@@ -16,7 +16,7 @@ import (
 // Some steps hold waiting records in a queue, and an edit that removes such a step would lose them.
 // The manifest cannot tell whether the queue has any, because its files also contain records that
 // were deleted since. This file reads the queue, so that removing an empty one needs no
-// --drop-state.
+// --drop-state. Likewise, an aggregate that is added while no window is open needs no consent.
 
 var errHasEntries = errors.New("the step has entries")
 
@@ -30,7 +30,8 @@ func (c Checkpoint) Compare(
 	list, err := transitions(s, c, false, sample)
 	drained := map[string]bool{}
 	for i := range list {
-		if t := &list[i]; topology.LosesQueue(t) && (Entries{State: c, Walk: walk}).isEmpty(ctx, s, t.From) {
+		t := &list[i]
+		if (topology.LosesQueue(t) || t.MixesPeriods()) && (Entries{State: c, Walk: walk}).isEmpty(ctx, s, t.From) {
 			drained[t.From] = true
 		}
 	}

@@ -24,10 +24,10 @@ import (
 // Transitions:
 //
 //	total: migrated, the state of each key is migrated
-//	total.revenue: new, sum(price) starts with empty state
-//	total.revenue: new, for the stored keys, revenue = sum(price) covers only the records from
-//	      now on, so a value that combines it with an older aggregate mixes two periods; to
-//	      avoid that, reprocess the input with weir rebuild
+//	total.revenue: new, sum(price) starts with empty state; for the stored keys, revenue =
+//	      sum(price) covers only the records from now on, so a value that combines it with an
+//	      older aggregate mixes two periods; to avoid that, reprocess the input with weir
+//	      rebuild
 //
 // ../doc.go defines "transition".
 

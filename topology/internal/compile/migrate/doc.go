@@ -41,9 +41,10 @@
 // only if it finds a record. This job has neither event time nor a TTL, so no record waits in the
 // step named total.
 //
-// What will surprise the user? Package explain warns that the count covers all orders and the sum
-// only new ones. After one more order of 10, north has the count 100 and the revenue 10. A warning
-// does not stop the job. A loss of state does, unless the user names the step in --drop-state.
+// What must the user know? The count covers all orders and the sum only new ones. After one more
+// order of 10, north would have the count 100 and the revenue 10. So this edit starts only if the
+// user names the step in --accept-nulls, as a loss of state does only with --drop-state. Package
+// explain adds the remedies, and the warnings, which do not stop the job.
 //
 // The restore then carries out the instructions. It reads the entry of north, writes it with an
 // empty sum to a new file, and starts the job from the new files. It does not change the files of

@@ -27,6 +27,7 @@ const examples = "testdata/rules"
 // An example is a pipeline in which - marks the lines that an edit removes, and + those that it
 // adds. Its command is sql or yaml. These arguments describe the restart:
 //
+//	dropping=STEP     --drop-state names the step
 //	in-flight         the checkpoint has in-flight records
 //	recomputing=STEP  a backfill has yet to finish the step
 //	unconverted=STEP  --drop-state has declined the conversion of the step
@@ -132,6 +133,8 @@ func storedPlan(t *testing.T, d *datadriven.TestData) *topology.Blueprint {
 			stored.InFlight = true
 		case "recomputing":
 			stored.Backfill = &backfill.Work{Version: backfill.Version, Readers: arg.Vals}
+		case "dropping":
+			stored.Dropping = arg.Vals
 		case "unconverted":
 			stored.Unconverted = arg.Vals
 		default:

@@ -83,6 +83,9 @@ func (t *Transition) Losses() []decision.Change { return Decision(t).Losses() }
 // Nulls returns the changes by which the pipeline reads null from stored rows.
 func (t *Transition) Nulls() []decision.Change { return Decision(t).Nulls() }
 
+// MixesPeriods reports whether an added aggregate would lack records that the entries of t stand for.
+func (t *Transition) MixesPeriods() bool { return Decision(t).MixesPeriods() }
+
 // ChecksValues reports whether the restore checks the stored entries, and fails for one that does
 // not fit. Examples are a value that exceeds its new type, and a row that a new primary_key would
 // give another key.

@@ -42,8 +42,8 @@ func (s *State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
 // the result fields that use them.
 //
 // A call continues from a stored call that computes the same, even if the size of its frame has
-// changed. Any other call starts empty. The user is warned of calls that start empty and of frames
-// that have grown, because their first results lack earlier records.
+// changed. Any other call starts empty. The first results of such a call, and of a frame that has
+// grown, lack earlier records. Both get a warning, which for a new call means that it needs consent.
 func (s *State) Compare(stored verb.State) (c verb.Comparison) {
 	was, ok := stored.(*State)
 	switch {
@@ -61,8 +61,9 @@ func (s *State) Compare(stored verb.State) (c verb.Comparison) {
 		moved = moved || sources[i] != i
 		if sources[i] < 0 {
 			reason := is.inMessage() + " starts empty"
-			c.Fields = append(c.Fields, verb.FieldChange{Field: is.Name, Fate: verb.New, Reason: reason})
-			c.Warnings = append(c.Warnings, is.incomplete())
+			c.Fields = append(c.Fields, verb.FieldChange{
+				Field: is.Name, Fate: verb.New, Reason: reason, Warning: is.incomplete(),
+			})
 		} else if is.Size > was.Calls[sources[i]].Size {
 			c.Warnings = append(c.Warnings, is.incomplete())
 		}

@@ -87,6 +87,21 @@ type InheritWaiting struct{ Records *WaitingRecords }
 
 func (a InheritWaiting) effects() effects { return a.Records.ownEffects() }
 
+// RefuseWaiting is for a step around which the edit moves a reader. It fails the restore if a record
+// waits in the step, because the reader would miss that record or get it twice.
+type RefuseWaiting struct {
+	// Effect tells what would happen to the reader. Remedy, if set, tells how to get the records out
+	// of the step. It is empty if a graceful stop does that, so that records seldom wait.
+	Effect, Remedy string
+	// InState is true if each entry of a key stands for waiting records, as with an open window.
+	// Otherwise only the records in the queue count.
+	InState bool
+	// InFlight is true if the checkpoint has records that were on their way to the step.
+	InFlight bool
+}
+
+func (*RefuseWaiting) effects() effects { return rewrites | mayRefuse }
+
 // DropQueue marks a stage Order that is removed or has lost its topic. Its loss needs no consent if
 // no record waits in it.
 type DropQueue struct{}

@@ -64,6 +64,9 @@ func All(t *decision.Transition, c *Converter, walk Walk, emit func(verb.Entry) 
 // convertOwn emits the first three kinds of entries in the list above. spared has the keys with
 // final rows; see final_rows.go.
 func convertOwn(t *decision.Transition, c *Converter, walk Walk, emit func(verb.Entry) error) error {
+	if err := refuseMovedReader(t, c.tables, walk); err != nil {
+		return err
+	}
 	// Waiting describes the step's own queue, and Inherited those of other steps. Source is the
 	// stored step that has the entries.
 	for _, records := range slices.Insert(t.Inherited(), 0, t.Waiting()) {

@@ -47,14 +47,15 @@ func Rewrites(t *decision.Transition) bool {
 // Restores reports whether the checkpoint has any entries that the step must read: its own, those
 // of a step whose waiting records it takes over or checks, or those of the table that wrote a sink's
 // topic before the edit, whose keys may need tombstones (action.InheritKeys). The function holds
-// tells whether a stored step has entries.
+// tells whether a stored step has entries. Records in flight count too if the restore refuses them.
 func Restores(t *decision.Transition, holds func(step string) bool) bool {
 	has := func(step string) bool { return slices.ContainsFunc(holders(t, step), holds) }
 	waits := func(w *action.WaitingRecords) bool { return w != nil && has(w.Step) }
 	hasKeys := func(f action.InheritKeys) bool { return has(f.Name) }
 
 	own := !t.Empty && t.From != "" && HasEntries(t, holds) || waits(t.Waiting())
-	return own || slices.ContainsFunc(t.Inherited(), waits) ||
+	moved := action.Get[*action.RefuseWaiting](t.Actions)
+	return own || moved != nil && moved.InFlight || slices.ContainsFunc(t.Inherited(), waits) ||
 		slices.ContainsFunc(action.All[action.InheritKeys](t.Actions), hasKeys)
 }
 

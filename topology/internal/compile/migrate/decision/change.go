@@ -28,6 +28,9 @@ type Change struct {
 	// Nulls is true if the pipeline reads Field from stored rows that lack it. The start then needs
 	// --accept-nulls.
 	Nulls bool `json:"reads_nulls,omitempty"`
+	// Partial is true if Nulls is set because an added aggregate lacks the earlier records, which the
+	// stored aggregates include. Reason then tells the effect and the remedy.
+	Partial bool `json:"partial,omitempty"`
 	// Collateral is true if the operator loses its state only because of another operator. A table
 	// and all its readers start empty together, so one reader whose state does not fit can cost the
 	// others their state too.

@@ -11,6 +11,7 @@ import (
 //
 //	Report, Note  tell what happens, such as "its state is restored"
 //	Warn          tells of a surprising result; the job still starts
+//	MixPeriods    reports an aggregate without the earlier records; the job needs --accept-nulls
 //	Lose          reports a loss of state; the job starts only with --drop-state
 //	GiveUp        withdraws all earlier decisions, and reports the loss of the whole state
 //
@@ -39,6 +40,17 @@ func (t *Transition) Note(remark string) {
 // Warn adds a warning about one field, or about the step if field is "".
 func (t *Transition) Warn(field string, fate verb.Fate, reason string) {
 	t.Changes = append(t.Changes, Change{Operator: t.To, Field: field, Fate: fate, Reason: reason, Warning: true})
+}
+
+// MixPeriods reports that the step's entries stand for records which an added aggregate will lack.
+// The edit is refused without --accept-nulls, unless the step has no entries.
+func (t *Transition) MixPeriods(rule Rule, field, reason string) {
+	t.Break(rule, Change{Operator: t.Name(), Field: field, Fate: verb.New, Reason: reason, Nulls: true, Partial: true})
+}
+
+// MixesPeriods reports whether t has a change from MixPeriods.
+func (t *Transition) MixesPeriods() bool {
+	return slices.ContainsFunc(t.Changes, func(c Change) bool { return c.Partial })
 }
 
 // Break notes that the edit breaks a rule, and adds the changes that follow from that.

@@ -1,6 +1,7 @@
 // Package explain is the last phase in the comparison of a checkpoint's plan with an edited
-// pipeline. It adds warnings and remedies, and words each change for the user. It does not change
-// whether a step keeps its state, or what a restore does.
+// pipeline. It adds warnings and remedies, asks for consent where a row would mix two periods, and
+// words each change for the user. It does not change whether a step keeps its state, or what a
+// restore does.
 //
 // [Changes] is the entry point. In the example below, the stored state can be kept, but the counts
 // will mix the records of two filters.

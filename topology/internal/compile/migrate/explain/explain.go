@@ -13,9 +13,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// This is the last phase of a comparison. The functions warnOf... report edits that are accepted
-// but may surprise. The functions advise... tell how to avoid a loss of state. Each has its example
-// in its own file.
+// This is the last phase of a comparison. The functions guard... find edits that keep all state, and
+// need consent nevertheless. The functions warnOf... report edits that are accepted but may surprise.
+// The functions advise... tell how to avoid a loss of state. Each has its example in its own file.
 
 // Changes adds warnings and remedies, and words each change for the user. blocked has the readers
 // that no backfill can compute. The remedies go from the most specific to the most general.
@@ -27,7 +27,8 @@ import (
 // Changes also sets DroppedWith in each transition, to the former names that --drop-state accepts
 // for the step.
 func Changes(c *decision.Comparison, blocked recompute.Obstacles) {
-	warnOfMixedPeriods(c.Before, c.Now, c.List)
+	guardMixedPeriods(c.Before, c.Now, c.List)
+	guardSkippedRecords(c.List)
 	warnOfChangedInputs(c.Stored, c.Now, c.List)
 	warnOfOtherTimestamps(c.Before, c.Now, c.List)
 	warnOfBacklogs(c.Before, c.List)

@@ -3,6 +3,7 @@ package explain
 import (
 	"slices"
 
+	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
@@ -12,12 +13,31 @@ import (
 // A step with a TTL sorts a backlog by time, so a checkpoint may have records that wait in the
 // step's queue. The package migrate/waiting keeps such records across some edits, although their
 // results then differ. If an edit adds sum(tip) and the records lack that column, for example, the
-// new sum skips them. The comparison of the two plans cannot see whether any record waits, so these
-// warnings begin with "if".
+// new sum skips them.
 
-// warnOfBacklogs warns where the results of an edit depend on whether records wait. Waiting records
-// are "carried" if they are kept although their source gets another clock, and "skipped" if new
-// accumulators ignore them.
+// An added aggregate gets the records that wait in a stage before its operator.
+const addedAggregatesGetWaitingRecords decision.Rule = "AddedAggregatesGetWaitingRecords"
+
+// guardSkippedRecords asks for consent if added accumulators skip the records that wait in a stage.
+// Their operator asks for it too, but not while it has no entries, as at the start of a backlog.
+func guardSkippedRecords(list decision.List) {
+	for _, t := range list {
+		owner := list.Continued(stepname.Owner(t.To))
+		if owner == nil || !owner.MixesPeriods() {
+			continue
+		}
+		for _, w := range slices.Concat(t.Inherited(), []*action.WaitingRecords{t.Waiting()}) {
+			i := slices.IndexFunc(list, func(stage decision.Transition) bool { return w.IsSkipped() && stage.From == w.Step })
+			if i >= 0 && !list[i].MixesPeriods() {
+				list[i].MixPeriods(addedAggregatesGetWaitingRecords, "",
+					"the records of a backlog that wait in it lack a field, so the added aggregates skip them")
+			}
+		}
+	}
+}
+
+// warnOfBacklogs warns if waiting records are "carried": they are kept although their source gets
+// another clock. The comparison of two plans cannot see whether any record waits.
 func warnOfBacklogs(before *blueprint.Blueprint, list decision.List) {
 	for i := range list {
 		t := &list[i]
@@ -31,9 +51,6 @@ func warnOfBacklogs(before *blueprint.Blueprint, list decision.List) {
 		if slices.ContainsFunc(all, (*action.WaitingRecords).IsCarried) {
 			t.Warn("", t.Changes[0].Fate, "if records of a backlog wait in it, they come first, "+
 				"and the TTL of their keys starts again at the current time")
-		}
-		if slices.ContainsFunc(all, (*action.WaitingRecords).IsSkipped) {
-			t.Warn("", t.Changes[0].Fate, "if records of a backlog wait in it, its new aggregate functions skip them")
 		}
 	}
 }

@@ -34,6 +34,8 @@ const (
 	verbAcceptsStoredState decision.Rule = "VerbAcceptsStoredState"
 	// The verb keeps each stored field, and has a value for each field that it reads.
 	storedFieldsContinue decision.Rule = "StoredFieldsContinue"
+	// The aggregates of a row cover the same records.
+	aggregatesCoverOnePeriod decision.Rule = "AggregatesCoverOnePeriod"
 	// The key is computed as before, or is declared to give the same keys.
 	keyStaysTheSame decision.Rule = "KeyStaysTheSame"
 	// An unchanged key expression still gets the same values. A change of the input's format can
@@ -115,7 +117,11 @@ func describeContinued(t *decision.Transition, c *verbstate.Result, keys diff.Ke
 	t.History.Remarked = len(reasons)+len(c.Notes) > 0
 	t.Report(fate, "%s", cmp.Or(strings.Join(append(reasons, c.Notes...), "; "), "its state is restored"))
 	for _, f := range c.Fields {
-		describeField(t, f)
+		if c.MixesPeriods(f) {
+			t.MixPeriods(aggregatesCoverOnePeriod, f.Field, f.Reason+"; "+f.Warning)
+		} else {
+			describeField(t, f)
+		}
 	}
 	for _, warning := range c.Warnings {
 		t.Warn("", fate, warning)
@@ -126,7 +132,7 @@ func describeContinued(t *decision.Transition, c *verbstate.Result, keys diff.Ke
 // storedFieldsContinue is broken if the field is lost, and also if the pipeline would read null for
 // it from the stored state (f.Nulls).
 func describeField(t *decision.Transition, f verb.FieldChange) {
-	loses := f.Fate == verb.Dropped || f.Fate == verb.Incompatible
+	loses := verbstate.Loses(f)
 	t.Changes = append(t.Changes, decision.Change{
 		Operator: t.To, Field: f.Field, Fate: f.Fate, Reason: f.Reason, Loses: loses, Nulls: f.Nulls,
 	})

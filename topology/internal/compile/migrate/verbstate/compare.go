@@ -80,6 +80,7 @@ func Compare(p diff.Pair) *Result {
 		}
 		s.compareArgs()
 		s.include(s.compareRest())
+		s.declineMixedPeriods()
 	}
 	return s
 }

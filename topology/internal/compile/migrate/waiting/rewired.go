@@ -1,21 +1,14 @@
 package waiting
 
 import (
-	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/weirstream/weir/internal/formats/stepname"
-	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
-	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
-	"github.com/weirstream/weir/topology/internal/compile/released"
-	"github.com/weirstream/weir/topology/internal/runtime/ordering"
-	"github.com/weirstream/weir/topology/verb"
 )
 
 // A record that waits in an operator has reached the other readers of that operator's input, but
@@ -30,56 +23,19 @@ import (
 //	now:     orders -+-> unique -> ...
 //	                 +-> sink
 //
+// This file finds such readers, and moved_readers.go refuses the edit if records do wait.
+//
 // ../../doc.go defines "transition" and "blueprint".
 
-// Rewired returns a warning for each sink and each continuing operator that will miss or repeat the
-// records that wait in another operator. before is the blueprint of the checkpoint, transitions is
-// the result of Compare, and hasEntries reports whether a stored operator has entries.
-func Rewired(
-	g *dag.Graph, before *blueprint.Blueprint, transitions decision.List, hasEntries func(operator string) bool,
-) (changes []decision.Change) {
-	// The comparison may have replaced or added steps in the stored blueprint. The transitions
-	// refer to that changed version, which AsCompared returns. WithSteps adds the expression trees
-	// that the blueprint of an early release lacks.
-	before = transitions.AsCompared(before)
-	before, now := released.WithSteps(before, blueprint.Of(g))
-	r := newRewiring(before, now, transitions)
-	for _, t := range transitions.Continuing() {
-		// Skip a step that the checkpoint does not really have. If a query calls the same service
-		// function twice, as in SELECT token(), token(), early releases made one call. The second
-		// call is now an operator, which the conversion has added and which has no stored queue.
-		if before.Operator(t.From) == nil {
-			continue
-		}
-		// QueueHolders names the steps of the checkpoint whose waiting records go to this step.
-		if was := stepname.Owner(t.From); slices.ContainsFunc(t.Checkpoint.Conversion.QueueHolders(t.From), hasEntries) {
-			r.waiting[was] = max(r.waiting[was], inspect.WaitingIn(g.Verbs, before, t.From))
-		}
-	}
-	for _, reader := range r.readers(before, now) {
-		if reason := r.warning(reader); reason != "" {
-			changes = append(changes, decision.Change{Operator: reader.name, Fate: verb.Kept, Reason: reason, Warning: true})
-		}
-	}
-	return changes
-}
-
-// rewiring compares the wiring of two pipelines. Both use the names of the checkpoint. waiting
-// tells for each operator whether records wait in it, and whether order: arrival would release
-// them.
+// rewiring compares the wiring of two pipelines. Both use the names of the checkpoint.
 type rewiring struct {
 	before, now wiring
 	// current maps the stored name of each continuing operator to its new name. stored is the inverse.
 	current, stored map[string]string
-	waiting         map[string]ordering.Waiting
-	// names gives each step the name that the user knows.
-	names *scriptnames.Names
 }
 
-// newRewiring returns a rewiring in which no record waits yet.
 func newRewiring(before, now *blueprint.Blueprint, transitions decision.List) *rewiring {
-	r := &rewiring{current: map[string]string{}, stored: map[string]string{}, waiting: map[string]ordering.Waiting{}}
-	r.names = diff.NamesOf(before, now)
+	r := &rewiring{current: map[string]string{}, stored: map[string]string{}}
 	for _, t := range transitions.Continuing() {
 		was, is := stepname.Owner(t.From), stepname.Owner(t.To)
 		r.current[was], r.stored[is] = is, was
@@ -111,9 +67,9 @@ func (r *rewiring) storedName(name string) string {
 }
 
 // streamReader is an output topic or one input of an operator, with its streams in both pipelines.
-// name is that of the sink or the operator, and subject is how a warning refers to the reader.
+// name is that of the sink or the operator, and topic is empty for an operator.
 type streamReader struct {
-	name, subject string
+	name, topic string
 	// before and now are the streams that the reader takes in the stored and the new pipeline.
 	before, now []string
 }
@@ -126,8 +82,7 @@ func (r *rewiring) operatorReaders(before, now *blueprint.Blueprint) (readers []
 		if was := before.Operator(r.stored[is.Name]); was != nil {
 			wasLeft, wasRight := inspect.JoinSides(was)
 			left, right := inspect.JoinSides(is)
-			readers = append(readers, streamReader{is.Name, "this operator", wasLeft, left},
-				streamReader{is.Name, "the right side of this join", wasRight, right})
+			readers = append(readers, streamReader{is.Name, "", wasLeft, left}, streamReader{is.Name, "", wasRight, right})
 		}
 	}
 	return readers
@@ -140,7 +95,7 @@ func sinkReaders(before, now *blueprint.Blueprint) (readers []streamReader) {
 	for _, s := range now.Sinks {
 		if !seen[s.Topic] {
 			readers = append(readers, streamReader{
-				s.Name, "the topic " + s.Topic, inspect.WrittenTo(before, s.Topic), inspect.WrittenTo(now, s.Topic),
+				s.Name, s.Topic, inspect.WrittenTo(before, s.Topic), inspect.WrittenTo(now, s.Topic),
 			})
 		}
 		seen[s.Topic] = true
@@ -149,8 +104,8 @@ func sinkReaders(before, now *blueprint.Blueprint) (readers []streamReader) {
 }
 
 // moved reports whether the nearest continuing operators before a reader have changed. If they have
-// not, any rewiring lies further upstream. Those operators are readers too and get the warning, so
-// it is not repeated for this reader.
+// not, any rewiring lies further upstream. Those operators are readers too, and are judged by
+// themselves.
 //
 // pathCounts gives the number of paths from each source and operator to the reader. A path may start
 // at one of stops, but not pass it.
@@ -160,10 +115,11 @@ func (r *rewiring) moved(reader streamReader) bool {
 	return slices.ContainsFunc(stops, func(name string) bool { return was[name] != is[name] })
 }
 
-// crossed returns the operators whose waiting records a reader misses, and those whose records it
-// repeats. A reader misses them if it has fewer paths through the operator than before, and a new
-// edge around it. It repeats them if it has more paths through the operator, and has lost an edge
-// around it.
+// crossed returns the continuing operators whose waiting records a reader misses, and those whose
+// records it repeats.
+//
+// A reader misses them if it has fewer paths through the operator than before, and a new edge around
+// it. It repeats them if it has more paths through the operator, and has lost an edge around it.
 //
 // In the example, the sink had one path through unique, and now has none. Its edge from orders is
 // new. So it misses the orders that wait in unique.
@@ -171,7 +127,7 @@ func (r *rewiring) crossed(reader streamReader) (missed, repeated []string) {
 	was, is := r.before.pathCounts(reader.before), r.now.pathCounts(reader.now)
 	equal := func(a, b [2]string) bool { return a == b }
 	for _, name := range r.before.operators {
-		if r.waiting[name] == ordering.Never || was[name] == is[name] {
+		if r.current[name] == "" || was[name] == is[name] {
 			continue
 		}
 		// origins has the streams upstream of name. had and has are the edges {from, to} by which their
@@ -201,41 +157,4 @@ func (r *rewiring) sameFraction(operator string, origins, was, is map[string]flo
 		}
 	}
 	return true
-}
-
-// warning returns what happens to a reader and how to avoid it, or "" if its records stay complete.
-func (r *rewiring) warning(reader streamReader) string {
-	if !r.moved(reader) {
-		return ""
-	}
-	var effect string
-	missed, repeated := r.crossed(reader)
-	switch {
-	case missed == nil && repeated == nil:
-		return ""
-	case repeated == nil:
-		effect = fmt.Sprintf("will miss the records that wait in %s, because its input now bypasses them", r.list(missed))
-	case missed == nil:
-		effect = fmt.Sprintf("will repeat the records that wait in %s, because its old input has delivered them",
-			r.list(repeated))
-	default:
-		effect = fmt.Sprintf("will miss any records that wait only in %s, and repeat any that wait only in %s",
-			r.list(missed), r.list(repeated))
-	}
-	return fmt.Sprintf("%s %s; to avoid that, %s", reader.subject, effect, r.remedy(slices.Concat(missed, repeated)))
-}
-
-// remedy tells the user how to avoid the effect. holders are the operators with the waiting
-// records. ordering.Always means that no option makes an operator release them.
-func (r *rewiring) remedy(holders []string) string {
-	if slices.ContainsFunc(holders, func(name string) bool { return r.waiting[name] == ordering.Always }) {
-		return "keep the old wiring, or reprocess the input with weir rebuild"
-	}
-	return "first run the old wiring with order: arrival on " + r.list(holders) +
-		" until the waiting records are out and committed"
-}
-
-// list names stored operators as the new pipeline does.
-func (r *rewiring) list(names []string) string {
-	return strings.Join(diff.RenameAll(names, func(name string) string { return r.names.Step(r.current[name]) }), " and ")
 }

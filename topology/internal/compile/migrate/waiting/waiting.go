@@ -12,7 +12,6 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
-	"github.com/weirstream/weir/topology/internal/runtime/ordering"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -39,9 +38,8 @@ type planner struct {
 	// stored is before with the former arguments of its accumulators. If the edit renames p to
 	// price, stored has sum(p), and before has sum(price).
 	stored *blueprint.Blueprint
-	// bypassed has an obstacle for each stored operator whose waiting records a reader would miss or
-	// get twice.
-	bypassed map[string]string
+	// bypasses has the stored operators whose waiting records a reader would miss or get twice.
+	bypasses map[string]bypass
 }
 
 // Plan adds the actions for the records that wait in stored steps. It needs the final verdict on
@@ -52,10 +50,12 @@ type planner struct {
 func Plan(c *decision.Comparison) {
 	r := planner{before: c.Before, now: c.Now, graph: blueprint.GraphOf(c.Now), list: c.List, stored: c.Stored}
 	if r.graph != nil {
+		r.bypasses = r.findBypasses()
 		r.convertQueues()
 		r.forwardResults()
 		r.dropResultTables()
 		r.guardNewReaders()
+		r.guardMovedReaders()
 	}
 	guardUnsentRows(c)
 }
@@ -78,11 +78,6 @@ func keepOnlyRecords(t *decision.Transition, w *action.WaitingRecords, reason st
 
 // convertQueues plans for each stored step what becomes of the input records that may wait in it.
 func (r *planner) convertQueues() {
-	affected := func(t decision.Transition) bool { return r.queuesBacklog(t.From) || r.queueReceiver(&t) != nil }
-	if slices.ContainsFunc(r.list, affected) {
-		r.findBypassed()
-	}
-
 	for i := range r.list {
 		switch t := &r.list[i]; {
 		// The edit removes a stage Order; see removed_queues.go.
@@ -119,31 +114,6 @@ func (r *planner) convertQueues() {
 func (r *planner) queuesBacklog(step string) bool {
 	_, found := blueprint.BacklogIn(r.before, step)
 	return found
-}
-
-// findBypassed sets r.bypassed for the queues around which the edit moves a reader; see rewired.go.
-func (r *planner) findBypassed() {
-	wiring := newRewiring(r.before, r.now, r.list)
-	// Assume that records wait in each continuing operator (wiring.current) that can queue a
-	// backlog, and in each one that gets the queue of a removed stage.
-	for _, t := range r.list {
-		if owner := stepname.Owner(t.From); r.queuesBacklog(t.From) && wiring.current[owner] != "" {
-			wiring.waiting[owner] = ordering.Always
-		}
-		if receiver := r.queueReceiver(&t); receiver != nil {
-			wiring.waiting[receiver.From] = ordering.Always
-		}
-	}
-
-	r.bypassed = map[string]string{}
-	for _, reader := range wiring.readers(r.before, r.now) {
-		if !wiring.moved(reader) {
-			continue
-		}
-		for _, name := range slices.Concat(wiring.crossed(reader)) {
-			r.bypassed[name] = r.name(reader.name) + " would miss or repeat them"
-		}
-	}
 }
 
 // planOrderStage handles a stage Order that both pipelines have, and that stores nothing but a
@@ -218,7 +188,7 @@ func (r *planner) planRecords(from, to *decision.Transition) *action.WaitingReco
 		w.Obstacle = "the watermark could overtake their results"
 	}
 
-	w.Obstacle = cmp.Or(w.Obstacle, r.bypassed[stepname.Owner(to.From)])
+	w.Obstacle = cmp.Or(w.Obstacle, r.bypasses[stepname.Owner(to.From)].effect())
 	r.noteLacking(w, from, to)
 	// The records stay in their queue as they are.
 	if w.Obstacle == "" && !w.Rewrites() && !w.Moves && !w.Carried {
