@@ -47,13 +47,13 @@ func TestMetricsOfEventTime(t *testing.T) {
 func TestMetricsOfNotices(t *testing.T) {
 	s := timedJob()
 	s.Notices = []Notice{
-		{Node: "orders", Cause: "fast_clock", Count: 3}, {Node: "hourly", Cause: "collect_cut", Count: 5},
+		{Node: "orders", Cause: "fast_clock", Count: 3}, {Node: "hourly", Cause: "match_cut", Count: 5},
 		{Node: "hourly", Cause: "first_match", Count: 1},
 	}
 	body := scrape(t, &Server{opts: Options{Job: jobWith(s), Metrics: NewMetrics()}})
 	for line, want := range map[string]bool{
 		`weir_source_delayed_records_total{cause="fast_clock",source="orders"} 3`: true,
-		`weir_operator_notices_total{cause="collect_cut",operator="hourly"} 5`:    true,
+		`weir_operator_notices_total{cause="match_cut",operator="hourly"} 5`:      true,
 		`weir_operator_notices_total{cause="fast_clock"`:                          false,
 		`weir_operator_notices_total{cause="first_match"`:                         false,
 	} {

@@ -84,6 +84,7 @@ type Column struct {
 func (c Column) shared() accumulate.Column {
 	return accumulate.Column{
 		Name: c.Name, Function: accumulate.Function(c.Function), Argument: c.Argument, Parameter: c.Parameter,
+		Exact: c.Function == PercentileCont,
 	}
 }
 

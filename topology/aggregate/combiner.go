@@ -165,9 +165,12 @@ var errCorruptPartial = errors.New("the partial result is corrupt")
 // are no longer available, so on_error cannot apply to them, and every error ends the attempt.
 func (f *fold) merge(r *record.Record) error {
 	group := f.ctx.Group(r)
-	entry, _, err := f.current(group, r.Key)
+	entry, found, err := f.upsert(group, r.Key)
 	if err != nil {
 		return step.Fatal(err)
+	}
+	if f.uptime != nil {
+		entry = f.renewByUptime(group, entry, found)
 	}
 	f.header.noteRecord(entry, r.Visible())
 	acc, err := f.addPartial(entry[f.header.size:], r.Value)

@@ -125,8 +125,16 @@ func (e *expiring) Record(c *keyed.Call, r *record.Record) error {
 	}
 	c.NoteUse() // lets the horizon wait for the partition whose event times lag most
 	e.fold.horizon.Begin(c)
-	entry, err := e.renew(c, at)
+	entry, found, err := e.fold.upsert(c.Group, c.Key)
 	if err != nil {
+		return step.Fatal(err)
+	}
+	if found && e.fold.accumulators.HasLimits() {
+		if err := e.fold.admit(c.Group, entry, at); err != nil {
+			return err
+		}
+	}
+	if entry, err = e.renew(c, at, entry, found); err != nil {
 		return step.Fatal(err)
 	}
 	// Apply on_error here. If the error were returned, package keyed would discard all results of
@@ -170,18 +178,13 @@ func (e *expiring) add(c *keyed.Call, r *record.Record, entry []byte) (err error
 
 // renew notes that a record with the given time uses the call's key, and returns the entry to which
 // the record must be added. That is the stored entry if the key is alive, and an empty one if the
-// key is new or has expired.
+// key is new or has expired. entry and found are the results of fold.upsert.
 //
 // A TTL begins for a new key, for an expired one, and for an undated one that gets its first time.
 // If rows become final, renew sets the key's timer in those three cases. A later record does not
 // move the timer, which sets itself again if it fires too early.
-func (e *expiring) renew(c *keyed.Call, at int64) ([]byte, error) {
+func (e *expiring) renew(c *keyed.Call, at int64, entry []byte, found bool) (_ []byte, err error) {
 	f := e.fold
-	entry, found, err := f.upsert(c.Group, c.Key)
-	if err != nil {
-		return nil, err
-	}
-
 	was := expiry.ReadUse(entry)
 	expired := found && f.horizon.Expired(c.Group, was, at)
 	if found && !expired && was.Dated() { // the key is alive, and its TTL is running already

@@ -79,16 +79,21 @@ func (f Field) fitsDecimal(function Function) Fit {
 // fitsSummary is Fits for a function whose accumulator has its own format (isSummary), such as
 // percentile. approx_distinct has the rules of count_distinct. Any other such function fits, except
 // after one of three changes: a deviation or a variance changes to or from decimals, a function
-// that collects values gets another limit, or a function that sorts or deduplicates its values gets
-// another type.
+// that collects values gets a higher limit, or a function that sorts or deduplicates its values gets
+// another type. If a function becomes exact, Layout.ExactCheck tests the stored values.
 func (f Field) fitsSummary(function Function, now Field) Fit {
 	switch shared := accumulate.Function(function); {
 	case function == ApproxDistinct:
 		f.Function, now.Function = CountDistinct.String(), CountDistinct.String()
 		return f.Fits(now)
-	case shared.Deviates() && f.isDecimal() != now.isDecimal(), shared.Collects() && f.Parameter != now.Parameter,
+	case shared.Deviates() && f.isDecimal() != now.isDecimal(), shared.Collects() && f.isShorterThan(now),
 		(shared.Sorts() || shared.Distinct() || function == CollectOnce) && f.Type != now.Type:
 		return Never
 	}
 	return Always
+}
+
+// isShorterThan reports whether both lists give a number of values, and that of f is less.
+func (f Field) isShorterThan(now Field) bool {
+	return !now.Exact && accumulate.Field(f).ListLimit(false).Values < accumulate.Field(now).ListLimit(false).Values
 }

@@ -124,9 +124,17 @@ func (f *fold) Apply(b *record.Batch, r *record.Record) (bool, error) {
 	}
 
 	group := f.ctx.Group(r)
-	entry, found, err := f.current(group, r.Key)
+	entry, found, err := f.upsert(group, r.Key)
 	if err != nil {
 		return false, step.Fatal(err)
+	}
+	if found && f.accumulators.HasLimits() {
+		if err := f.admit(group, entry, expiry.Undated); err != nil {
+			return false, err
+		}
+	}
+	if f.uptime != nil {
+		entry = f.renewByUptime(group, entry, found)
 	}
 	// If the results feed the right side of a join (IsDimension), the first row of a key is not put
 	// off, because the join would lack it until the barrier.
@@ -194,21 +202,16 @@ func (f *fold) upsert(group record.KeyGroup, key []byte) (entry []byte, found bo
 	return f.stored, true, nil
 }
 
-// current returns the entry of a key for a change in place. With a TTL by processing time, it first
-// empties the entry if that has expired, and notes the current time as its last use.
-func (f *fold) current(group record.KeyGroup, key []byte) (entry []byte, found bool, err error) {
-	entry, found, err = f.upsert(group, key)
-	if err != nil || f.uptime == nil {
-		return entry, found, err
-	}
-
+// renewByUptime takes the results of upsert for a key with a TTL by processing time. It empties the
+// entry if that has expired, and notes the current time as its last use.
+func (f *fold) renewByUptime(group record.KeyGroup, entry []byte, found bool) []byte {
 	was, now := expiry.ReadUse(entry), f.uptime.Now(group)
 	if found && f.horizon.Expired(group, was, now) {
 		entry = f.emptied(entry)
 	}
 	now = max(now, was.Last)
 	expiry.Use{Kept: now, Last: now}.Put(entry)
-	return entry, found, nil
+	return entry
 }
 
 // emptied clears a result of upsert. It is then like a new entry.

@@ -79,6 +79,8 @@ type Field struct {
 	Type     string `json:"type,omitempty"`
 	// Parameter is the number after the argument of percentile and collect.
 	Parameter string `json:"parameter,omitempty"`
+	// Exact is true for a percentile that never rounds, and for a list of all values.
+	Exact bool `json:"exact,omitempty"`
 	// UsedBy lists the fields that use the result in an expression, such as sum(amount) / count().
 	UsedBy string `json:"used_by,omitempty"`
 	// Successor is set on a stored field if an edit has changed both its name and its argument. It

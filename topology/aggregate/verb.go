@@ -24,7 +24,7 @@ func Verb() verb.Verb {
 			Doc: "Named aggregate functions over the records of a key: " + strings.Join(Names(), ", ") +
 				". A field may be an expression over them, such as sum(amount) / count(). " +
 				"count takes an optional condition. percentile(x, 95) takes a number from 0 to 100, and collect(x, " +
-				"10) an optional limit of up to 1000 values. Null arguments are ignored, " +
+				"10) an optional number of values to keep, up to 1000. Null arguments are ignored, " +
 				"and so are the tombstones of a stream. Over a table, a changed or deleted row is retracted.",
 		},
 		Options: []verb.Property{

@@ -25,7 +25,7 @@ func TestStatusShowsWatermarks(t *testing.T) {
 		Advice:     "Raise the disorder.",
 		Partitions: []jobstatus.PartitionClock{{Idle: true}, {Partition: 1, Watermark: none}},
 	}}
-	s.Notices = []jobstatus.Notice{{Node: "a", Cause: "collect_cut", Count: 1, Text: "A list is full.", Warning: true}}
+	s.Notices = []jobstatus.Notice{{Node: "a", Cause: "match_cut", Count: 1, Text: "A list is full.", Warning: true}}
 	var out strings.Builder
 	if err := (&statusView{w: &out, verbose: true}).show(s); err != nil {
 		t.Fatal(err)

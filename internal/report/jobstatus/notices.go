@@ -115,18 +115,11 @@ func (s *Status) explainNotice(n Notice, cause notice.Cause, ended bool) string 
 			"star_join. If so few rows ever match, separate joins cost less. To separate them, stop the job gracefully, "+
 			"and start it with %s. Remove that setting afterwards.", subject, counted(n.Count, "change"),
 			s.worded("optimizer.rules: false", "SET 'weir.optimizer.rules' = 'false'"))
-	case notice.CollectCut:
-		return fmt.Sprintf("%s left %s out of full lists of collect. A list holds up to 2 MiB, so shorten or "+
-			"filter its values. In a pipeline file, collect(x, 1000) also raises the default of 100 values.",
-			subject, counted(n.Count, "value"))
-	case notice.PercentileRounded:
-		return fmt.Sprintf("%s approximates the percentiles of %s with more than 4,096 different values. "+
-			"Round the argument to choose the precision.", subject, counted(n.Count, "group"))
 	case notice.TopCut:
 		return fmt.Sprintf("%s left %s out of its lists, which are limited by top.n.", subject, counted(n.Count, "row"))
 	case notice.MatchCut:
-		return fmt.Sprintf("%s discarded the partial matches that began with %s, because their key had reached match.limit "+
-			"or 4MiB. Results may be missing. Raise the limit, or shorten within.", subject, records)
+		return fmt.Sprintf("%s discarded the partial matches that began with %s, because their key had reached "+
+			"match.limit. Results may be missing. Raise the limit, or shorten within.", subject, records)
 	}
 	return s.explainWindowNotice(n, cause, subject)
 }

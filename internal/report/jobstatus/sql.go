@@ -123,8 +123,8 @@ var sqlNotices = map[notice.Cause]string{
 	notice.TopCut:    "%s saw %s that other rows outrank or replace. That is normal for a top-N or a last row.",
 	notice.Epoch: "%s read %s with an event time in 1970, probably seconds read as milliseconds. If so, " +
 		convertSeconds + ", and " + runRebuild,
-	notice.MatchCut: "%s discarded the partial matches that began with %s, because their key had reached its limit " +
-		"of partial matches or 4MiB. Results may be missing. Shorten WITHIN, or raise a LIMIT on PARTIAL MATCHES.",
+	notice.MatchCut: "%s discarded the partial matches that began with %s, because their key had reached the " +
+		"LIMIT on PARTIAL MATCHES. Results may be missing. Raise that limit, or shorten WITHIN.",
 	notice.NullKeyPart: "%s received %s with a null in PARTITION BY. Nulls count as equal, " +
 		"so unrelated records may be dropped. " +
 		"Check the names of the columns, or leave such records out with WHERE.",

@@ -44,12 +44,9 @@ const (
 	// those that an outer join emitted.
 	Unmatched
 	UnmatchedKept
-	// CollectCut counts the values, and TopCut the rows, that did not fit into a list.
-	CollectCut
+	// TopCut counts the rows that did not fit into a top-N.
 	TopCut
-	// PercentileRounded counts the groups with too many different values for an exact percentile.
-	PercentileRounded
-	// MatchCut counts the partial matches that were discarded at the limits of their key.
+	// MatchCut counts the partial matches that were discarded at the limit that their pattern gives.
 	MatchCut
 	// VersionExpired counts the rows that found no version of a table, and were older than its history.
 	VersionExpired
@@ -152,9 +149,9 @@ var names = [causes]string{
 	Dropped: "dropped", DeadLetter: "dead_letter", Unmatched: "unmatched", UnmatchedKept: "unmatched_kept",
 	WindowCut: "window_cut", WindowSkipped: "window_skipped", WindowPartial: "window_partial",
 	LateChange: "late_change", LateRemoval: "late_removal", FailedInCopy: "failed_in_copy",
-	CollectCut: "collect_cut", TopCut: "top_cut", Epoch: "time_in_1970", NullKeyPart: "null_key_part",
+	TopCut: "top_cut", Epoch: "time_in_1970", NullKeyPart: "null_key_part",
 	RankedAsText: "ranked_as_text", TimeReplaced: "time_replaced", FutureTime: "future_time",
-	PercentileRounded: "percentile_rounded", EncodingInDoubt: "encoding_in_doubt",
+	EncodingInDoubt: "encoding_in_doubt",
 	LeftBeforeMatch: "left_before_match", RightBeforeMatch: "right_before_match", FirstMatch: "first_match",
 	KeyMoved: "key_moved", MatchCut: "match_cut", FieldNulled: "field_nulled", KafkaKeyKept: "kafka_key_kept",
 	DeleteUnknown: "delete_unknown",

@@ -21,7 +21,7 @@ const (
 
 var effects = [causes]Effect{
 	Unmatched: Intended, UnmatchedKept: Intended, TopCut: Intended, FailedInCopy: Intended,
-	PercentileRounded: Intended, NullDropped: Intended, StarUnmatched: Intended,
+	NullDropped: Intended, StarUnmatched: Intended,
 
 	// A compacted topic has tombstones whose rows are gone.
 	DeleteUnknown: Intended,
@@ -35,7 +35,7 @@ var effects = [causes]Effect{
 	KafkaKeyKept: Suspect, KeyShared: Suspect, LateRemoval: Suspect, EncodingInDoubt: Suspect,
 	DeletedEarly: Suspect, VersionExpired: Suspect,
 	// These follow from a start, an end or a limit that the user has chosen.
-	WindowCut: Suspect, WindowSkipped: Suspect, WindowPartial: Suspect, CollectCut: Suspect,
+	WindowCut: Suspect, WindowSkipped: Suspect, WindowPartial: Suspect,
 
 	RankedAsText: Mistake, LeftBeforeMatch: Mistake, RightBeforeMatch: Mistake, FirstMatch: Mistake,
 

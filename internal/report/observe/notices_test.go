@@ -285,12 +285,8 @@ func TestLikelyMistakesInRecords(t *testing.T) {
 func TestWhatIsCutIsTheInputLessTheOutput(t *testing.T) {
 	for seed := range uint64(12) {
 		random := rand.New(rand.NewPCG(seed, 1))
-		verb, cause := "aggregate: {top: 'collect(t, 3)'}", "collect_cut"
-		if seed%2 == 1 {
-			verb, cause = "top: {n: 3, by: [v]}", "top_cut"
-		}
 		window := []string{", window: {size: 1m}", ", window: {gap: 5s}", ""}[seed%3]
-		j := startTrial(t, timedSource("s", ""), "op: {from: s, key: k, "+verb+window+"}",
+		j := startTrial(t, timedSource("s", ""), "op: {from: s, key: k, top: {n: 3, by: [v]}"+window+"}",
 			offline.Options{Partitions: topology.Partitions{"s": 3}, Subtasks: 1 + int(seed/2%3)})
 		const records = 300
 		for i := range records {
@@ -309,22 +305,18 @@ func TestWhatIsCutIsTheInputLessTheOutput(t *testing.T) {
 		for _, n := range lists {
 			listed += n
 		}
-		j.expect(true, fmt.Sprint(cause, "=", records-listed))
+		j.expect(true, fmt.Sprint("top_cut=", records-listed))
 	}
 }
 
 func TestHoppingWindowsCountWhatTheirMergeCuts(t *testing.T) {
-	for verb, causes := range map[string]string{
-		"aggregate: {l: 'collect(t, 3)'}": "collect_cut=1", "top: {n: 3, by: [t]}": "top_cut=1",
-	} {
-		j := startTrial(t, timedSource("s", ""), "op: {from: s, key: k, window: {size: 2m, every: 1m}, "+verb+"}",
-			offline.Options{})
-		for _, seconds := range []int{-70, -65, -10, -5} {
-			j.event("s", 0, time.Duration(seconds)*time.Second)
-		}
-		j.finish()
-		j.expect(true, causes)
+	j := startTrial(t, timedSource("s", ""), "op: {from: s, key: k, window: {size: 2m, every: 1m}, top: {n: 3, by: [t]}}",
+		offline.Options{})
+	for _, seconds := range []int{-70, -65, -10, -5} {
+		j.event("s", 0, time.Duration(seconds)*time.Second)
 	}
+	j.finish()
+	j.expect(true, "top_cut=1")
 }
 
 const streamAndTable = "s: {topic: s, format: json}, t: {topic: t, format: json, table: true}"

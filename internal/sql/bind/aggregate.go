@@ -80,19 +80,21 @@ func distinctCall(
 	return b.Refuse(at, call.Name+"(DISTINCT ...)", "remove DISTINCT, or keep the first row of each value with ROW_NUMBER")
 }
 
-// PercentileCall names the aggregate of PERCENTILE.
-const PercentileCall = "percentile_cont"
+// IsPercentile reports whether an aggregate is that of PERCENTILE or APPROX_PERCENTILE.
+func IsPercentile(aggregate string) bool {
+	return aggregate == "percentile_cont" || aggregate == "approx_percentile_cont"
+}
 
-// bindPercentile checks PERCENTILE or MEDIAN. Each fraction of an ARRAY becomes an aggregate of its
-// own. MEDIAN(x) is PERCENTILE(x, 0.5). For a group without values, the result is null, and not an
-// array of nulls.
+// bindPercentile checks PERCENTILE, APPROX_PERCENTILE or MEDIAN. Each fraction of an ARRAY becomes an
+// aggregate of its own. MEDIAN(x) is PERCENTILE(x, 0.5). For a group without values, the result is
+// null, and not an array of nulls.
 func bindPercentile(b *Binder, names Resolver, e *syntax.Expr) *expr.Expr {
 	isMedian := e.Text == "MEDIAN"
 	switch {
 	case isMedian && len(e.Args) != 1:
 		return b.Fail(e.Pos, "MEDIAN takes one argument")
 	case !isMedian && len(e.Args) != 2:
-		return b.Fail(e.Pos, "expected PERCENTILE(x, 0.95) or PERCENTILE(x, ARRAY[0.5, 0.95]), without a frequency")
+		return b.Fail(e.Pos, "expected %s(x, 0.95) or %[1]s(x, ARRAY[0.5, 0.95]), without a frequency", e.Text)
 	case e.Distinct:
 		return b.Refuse(e.Pos, e.Text+"(DISTINCT ...)", "read a subquery with SELECT DISTINCT")
 	}
@@ -108,24 +110,25 @@ func bindPercentile(b *Binder, names Resolver, e *syntax.Expr) *expr.Expr {
 		if checked := b.Apply(e.Pos, e.Text, value); checked.Has(expr.HasError) {
 			return checked
 		}
-		return percentileAt(b, value, b.Bind(names, half))
+		return percentileAt(b, "PERCENTILE", value, b.Bind(names, half))
 	}
 
 	fractions := e.Args[1]
 	if !syntax.IsCallOf(fractions, "ARRAY") || len(fractions.Args) == 0 {
-		return percentileAt(b, value, b.Bind(names, fractions))
+		return percentileAt(b, e.Text, value, b.Bind(names, fractions))
 	}
 
 	var results []*expr.Expr
 	for _, fraction := range fractions.Args {
-		results = append(results, percentileAt(b, value, b.Bind(names, fraction)))
+		results = append(results, percentileAt(b, e.Text, value, b.Bind(names, fraction)))
 	}
 	return b.Apply(e.Pos, "CASE", b.Apply(e.Pos, "IS NULL", results[0]), expr.Null(), b.Apply(e.Pos, "ARRAY", results...))
 }
 
-// percentileAt returns the aggregate for one fraction, which must be a literal from 0 to 1.
-func percentileAt(b *Binder, value, fraction *expr.Expr) *expr.Expr {
-	call := b.Apply(fraction.Pos, "PERCENTILE", value, fraction)
+// percentileAt returns the aggregate of the named function for one fraction, which must be a literal
+// from 0 to 1.
+func percentileAt(b *Binder, name string, value, fraction *expr.Expr) *expr.Expr {
+	call := b.Apply(fraction.Pos, name, value, fraction)
 	if call.Has(expr.HasError) {
 		return call
 	}
@@ -133,7 +136,8 @@ func percentileAt(b *Binder, value, fraction *expr.Expr) *expr.Expr {
 	if f, err := strconv.ParseFloat(fraction.Name, 64); err != nil || fraction.Op != expr.Literal || f < 0 || f > 1 {
 		return b.Fail(fraction.Pos, "expected a literal from 0 to 1, such as 0.95")
 	}
-	return b.Place(fraction.Pos, expr.New(expr.AggregateCall, PercentileCall, call.Type, call.Args[0], fraction))
+	aggregate := function.Find(name).Aggregate
+	return b.Place(fraction.Pos, expr.New(expr.AggregateCall, aggregate, call.Type, call.Args[0], fraction))
 }
 
 // GroupingCall names the expr.AggregateCall of GROUPING with one argument.

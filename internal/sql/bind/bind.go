@@ -220,7 +220,7 @@ func (b *Binder) call(names Resolver, e *syntax.Expr) *expr.Expr {
 		return aggregateCall{Binder: b, call: e}.list(names)
 	case f.Aggregate == GroupingCall:
 		return groupingBits(b, names, e)
-	case f.Aggregate == PercentileCall:
+	case IsPercentile(f.Aggregate):
 		return bindPercentile(b, names, e)
 	case slices.Contains(derivedAggregates, e.Text):
 		return aggregateCall{Binder: b, call: e}.derived(names)

@@ -60,8 +60,7 @@ func derivedAggregates() []Function {
 		Doc: "The same for the least second argument. Of tied rows, it takes the least value",
 	}, {
 		Name: "MEDIAN", Params: "number", result: doubles, Aggregate: "percentile_cont",
-		Doc: "`PERCENTILE(x, 0.5)`, as a `DOUBLE`. Over a stream with many different values, it is " +
-			"[approximate](sql.md#percentiles)",
+		Doc: "`PERCENTILE(x, 0.5)`, as a `DOUBLE`",
 	}, {
 		Name: "STRING_AGG", Params: "string, ['literal']", result: gives(types.String), Aggregate: "collect",
 		Doc: "Another name for `LISTAGG`",

@@ -35,7 +35,10 @@ func groupAggregates() []Function {
 	}, {
 		Name: "PERCENTILE", Params: "number, number", result: doubles, Aggregate: "percentile_cont",
 		Doc: "The interpolated value at a literal fraction from 0 to 1, or an array for an `ARRAY` of fractions. " +
-			"Over a stream, it is [exact up to 4,096 different values](sql.md#percentiles)",
+			"It is [exact](sql.md#percentiles)",
+	}, {
+		Name: "APPROX_PERCENTILE", Params: "number, number", result: doubles, Aggregate: "approx_percentile_cont",
+		Doc: "The same in at most 64 KiB for a group. It [rounds](sql.md#percentiles) beyond 4,096 different values",
 	}, {
 		Name: "ARRAY_AGG", Params: "value", result: array, Aggregate: "collect",
 		Doc: "A [list](../sql/lists.md#lists) of up to 2 MiB. It keeps nulls, except with `IGNORE NULLS`",

@@ -52,7 +52,7 @@ func functionOperators() []functionOperator {
 func (o functionOperator) calls() (calls []string) {
 	arguments := map[string]string{
 		"count": "v != nil", "percentile": "v, 50", "percentile_cont": "v, 0.5", "collect": "v, 3",
-		"collect_once": "v, 3", "collect_sorted": "v, 3", "collect_distinct": "v, 3",
+		"collect_once": "v, 3", "collect_sorted": "v, 3", "collect_distinct": "v, 3", "approx_percentile_cont": "v, 0.5",
 	}
 	for _, name := range aggregate.Names() {
 		if !o.overTable || !slices.Contains([]string{"first", "last", "collect", "collect_once", "approx_distinct"}, name) {
@@ -128,6 +128,7 @@ func (o functionOperator) results(events []event) map[string]any {
 			"first": all[0], "last": all[n-1], "min": sorted[0], "max": sorted[n-1], "money": sum,
 			"percentile": sorted[(n-1)/2], "percentile_cont": (sorted[(n-1)/2] + sorted[n/2]) / 2,
 		})
+		want["approx_percentile_cont"] = want["percentile_cont"]
 	}
 	return want
 }

@@ -140,7 +140,6 @@ func TestSimilarSpellingsWithOtherMeaningsAreRefused(t *testing.T) {
 			`«x¦value.x»` + count,
 		"a direction":                 `out: {from: a, key: k, top: {n: 1, by: [«v desc¦value.v»]}}`,
 		"a direction after a comment": `out: {from: a, key: k, top: {n: 1, by: ['«v // desc¦v»']}}`,
-		"a limit after a comment":     `out: {from: a, key: k, aggregate: {n: 'collect(«v // few, 2¦v»)'}}`,
 		"a member called value": `j: {from: b, key: k, join: {with: p, select: {x: «right.v¦right.value.v»}}}; ` +
 			`out: {from: j, key: x` + count,
 		"a month":            `out: {from: a, key: k, window: {size: «1mo¦30d»}` + count,

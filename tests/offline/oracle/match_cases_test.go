@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/internal/app/offline"
-	"github.com/weirstream/weir/internal/report/notice"
 )
 
 const matchPipeline = `
@@ -110,26 +109,6 @@ func TestMatchContinuesAfterRecordErrors(t *testing.T) {
 		t.Errorf("%d dead letters, want 3", len(dead))
 	}
 	expectNoState(t, job, "m")
-}
-
-func TestMatchLimitsKeepTheOldestAndReportTheRest(t *testing.T) {
-	for name, edits := range map[string][]string{
-		"runs":  {"1m", "1m, skip: to_next, limit: 2", "sum(v)", "true"},
-		"bytes": {"1m", "1m, skip: to_next", "sum(v)", "len(first(w)) > 0"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			job := start(t, editedMatch(edits...), 1, nil)
-			for i, v := range []int{1, 1, 1, 9} {
-				e := timedEvent("a", int64(i), v)
-				e.fields["w"] = strings.Repeat("w", 3<<19)
-				send(t, job, e)
-			}
-			expectMatches(t, job, `{"n":3,"x":true}`, `{"n":2,"x":true}`)
-			if got := job.Stats(0).Notices.Read(); len(got) != 1 || got[0].Cause != notice.MatchCut || got[0].Count != 1 {
-				t.Errorf("the notices are %+v, want one discarded partial match", got)
-			}
-		})
-	}
 }
 
 func TestMatchMergesRunsWithTheSameFuture(t *testing.T) {

@@ -96,18 +96,6 @@ func TestParkedRunsKeepTheirResults(t *testing.T) {
 	}
 }
 
-func TestParkedRunsStayWithinTheLimitOfBytes(t *testing.T) {
-	job := startSeries(t, editedMatch("sum(v)", "len(low.w) > 0", "1m", "1m, skip: to_next"), true)
-	e := timedEvent("a", 41_000, 1)
-	e.fields["w"] = strings.Repeat("w", 3<<19)
-	send(t, job, e)
-	sendValues(t, job, 42, 9)
-	expectMatches(t, job, `{"n":41,"x":true}`, `{"n":40,"x":true}`)
-	if got := job.Stats(0).Notices.Read(); len(got) != 1 || got[0].Count != 39 {
-		t.Errorf("the notices are %+v, want 39 discarded partial matches", got)
-	}
-}
-
 // The file stands for the state of users, so it is never rewritten. WEIR_WRITE_MATCH_STATE names a new one.
 func TestStoredParkedRunsContinue(t *testing.T) {
 	job := startSeries(t, matchPipeline, true)

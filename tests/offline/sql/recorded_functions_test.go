@@ -51,7 +51,7 @@ func TestEveryFunctionHasRecordedRowsOfFlink(t *testing.T) {
 		uses[name] = name + `\b`
 	}
 	onlyInWeir := strings.Fields(`ILIKE ->> NAMED_ROW HMACSHA256 SECRETENV SECRETFILE
-		MAX_BY MIN_BY COUNT_IF BOOL_OR BOOL_AND MEDIAN STRING_AGG DATE_TRUNC JSON_KEYS`)
+		MAX_BY MIN_BY COUNT_IF BOOL_OR BOOL_AND MEDIAN STRING_AGG DATE_TRUNC JSON_KEYS APPROX_PERCENTILE`)
 	// Flink has these only after 2.2, the release that records the rows.
 	onlyInWeir = append(onlyInWeir, strings.Fields(`JSON_TYPE VARIANT_GET TRY_VARIANT_GET VARIANT_EXISTS
 		VARIANT_KEYS VARIANT_TYPE`)...)

@@ -38,7 +38,7 @@ func (g *grouping) aggregate(field string, e *expr.Expr) *expr.Expr {
 	if g.overTable && (e.Name == "first" || e.Name == "last") {
 		return g.edgeOfRows(field, e, arg)
 	}
-	if e.Name == bind.PercentileCall {
+	if bind.IsPercentile(e.Name) {
 		return g.percentile(field, e, arg)
 	}
 	if e.Name != "avg" {

@@ -1,6 +1,7 @@
 package plans
 
 import (
+	"bytes"
 	"encoding/json"
 	"slices"
 
@@ -55,8 +56,14 @@ func digestOf(version int, p *topology.Plan, b *topology.Blueprint) string {
 		CanonicalKeys []string           `json:",omitempty"`
 		Backfill      *topology.Backfill `json:",omitempty"`
 	}{version, p.Describe(), b, takes, p.CanonicalKeys(), p.Backfill})
+	if version < firstWithExact {
+		text = bytes.ReplaceAll(text, []byte(`,"exact":true`), nil)
+	}
 	return digest.Of(text)
 }
+
+// firstWithExact is the first plan version in which an aggregate of the job graph has the member exact.
+const firstWithExact = 6
 
 // Outputs returns the output topics of p for package txsink.
 func Outputs(p *topology.Plan) []txsink.Output {

@@ -79,8 +79,8 @@ type Accumulators struct {
 	distinct []int
 	// These have indexes of fields. all lists every field, and totals those that may overflow, which
 	// Admit checks. keeping lists those that store one of their arguments: min, max, first and last.
-	// FirstTails reserves room for those.
-	all, totals, keeping []int
+	// FirstTails reserves room for those. limited lists those that AdmitLimits checks.
+	all, totals, keeping, limited []int
 	// lengths has the offset in the accumulator of each tail's length. left is the memory for the
 	// result of addInPlace.
 	lengths, left []int
@@ -137,6 +137,8 @@ func (a *Accumulators) classify(i int) {
 		a.totals = append(a.totals, i)
 	case f.kind == Min, f.kind == Max, f.kind == First, f.kind == Last:
 		a.keeping = append(a.keeping, i)
+	case f.kind.Collects(), f.hasLimit(): // RunIn removes the lists that need no check
+		a.limited = append(a.limited, i)
 	}
 }
 
@@ -162,31 +164,27 @@ func newFunction(kind Function, f Field) (_ function, slotSize int, err error) {
 		return new(cardinality), 0, nil
 	}
 	parameter, err := parseParameter(kind, f.Parameter)
-	if kind.Sorts() {
-		list := collection{limit: int64(parameter), distinct: kind == CollectDistinct}
-		return &sortedCollection{collection: list}, countSize, err
+	switch {
+	case kind.Sorts():
+		return &sortedCollection{collection: newCollection(f, kind == CollectDistinct)}, countSize, err
+	case kind == CollectOnce:
+		return &firstOccurrences{collection: newCollection(f, false), listed: map[string]bool{}}, countSize, err
+	case kind == Collect:
+		return new(newCollection(f, false)), countSize, err
+	case kind == Percentile:
+		return &percentile{percent: parameter}, countSize, err
 	}
-	if kind == CollectOnce {
-		return &firstOccurrences{collection: collection{limit: int64(parameter)}, listed: map[string]bool{}}, countSize, err
-	}
-	if kind == Collect {
-		return &collection{limit: int64(parameter)}, countSize, err
-	}
-	if kind == PercentileCont {
-		return &continuous{fraction: parameter}, countSize + 1, err
-	}
-	return &percentile{percent: parameter}, countSize, err
+	return &continuous{field: f, fraction: parameter}, countSize + 1, err
 }
 
-// RunIn connects the functions to the operator that runs them. Those with a method runIn, such as
-// collect, take two things from ctx: where to send warnings for the user (Notices), and the limit on
-// the length of a list.
+// RunIn gives the lists the limits that they have in the operator of ctx.
 func (a *Accumulators) RunIn(ctx *verb.Context) {
 	for _, f := range a.fields {
-		if limited, ok := f.function.(interface{ runIn(*verb.Context) }); ok {
-			limited.runIn(ctx)
+		if list, ok := f.function.(interface{ runIn(*verb.Context) }); ok {
+			list.runIn(ctx)
 		}
 	}
+	a.limited = slices.DeleteFunc(a.limited, func(i int) bool { return !a.fields[i].hasLimit() })
 }
 
 // Size returns the length of an empty accumulator, which consists of zeros.

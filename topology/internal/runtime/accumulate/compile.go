@@ -28,6 +28,8 @@ type Column struct {
 	Argument *expression.Program
 	// Parameter is the number after the argument of percentile and collect, and otherwise empty.
 	Parameter string
+	// Exact is Field.Exact.
+	Exact bool
 	// UsedBy has the names of the operator's output fields whose formulas use this result,
 	// separated by commas.
 	UsedBy string
@@ -44,6 +46,10 @@ type Field struct {
 	Argument  string `json:"argument,omitempty"`
 	Type      string `json:"type,omitempty"`
 	Parameter string `json:"parameter,omitempty"`
+	// Exact is true for a percentile_cont that never rounds, and for a list whose call gives no number
+	// of values. The Parameter of such a list is defaultCollected, and has no effect. So a call has one
+	// text whether it is exact or not, and the steps downstream keep their state if that changes.
+	Exact bool `json:"exact,omitempty"`
 	// UsedBy has the names of the operator's output fields whose formulas use this result,
 	// separated by commas.
 	UsedBy string `json:"used_by,omitempty"`
@@ -70,6 +76,10 @@ type Fields []Field
 // arguments, which may change while the state continues. Checkpoints store its digest.
 func (fs Fields) Form() (form string) {
 	for _, f := range fs {
+		// Nothing shows that a list was cut, so it must not be merged into a whole one.
+		if function, _ := Parse(f.Function); f.Exact && function.Collects() {
+			f.Parameter = ""
+		}
 		form += fmt.Sprintf("%q=%s(%s,%s);", f.Name, f.Function, f.Type, f.Parameter)
 	}
 	return form
@@ -102,7 +112,7 @@ func (fs Fields) Changes(stored Fields) string {
 
 // Field describes the column.
 func (c Column) Field() Field {
-	f := Field{Name: c.Name, Function: c.Function.String(), Parameter: c.Parameter, UsedBy: c.UsedBy}
+	f := Field{Name: c.Name, Function: c.Function.String(), Parameter: c.Parameter, Exact: c.Exact, UsedBy: c.UsedBy}
 	if c.Argument != nil {
 		f.Argument, f.Type = c.Argument.Source(), c.Argument.Type().String()
 	}
@@ -173,7 +183,11 @@ func compileColumn(c *verb.Compiler, arg verb.Arg) (Column, bool) {
 			c.Errorf(arg, "%v", err)
 			return Column{}, false
 		}
+		column.Exact = f == PercentileCont || f.Collects() && end == len(argument.Text)
 		column.Parameter, argument = parameter, argument.Slice(0, end)
+	}
+	if f == ApproxPercentileCont {
+		column.Function = PercentileCont
 	}
 	if countsAll(argument.Text) {
 		if f != Count {
@@ -219,7 +233,7 @@ func parseParameter(f Function, text string) (float64, error) {
 	}
 
 	most, example := 100.0, "95"
-	if f == PercentileCont {
+	if f != Percentile {
 		most, example = 1, "0.95"
 	}
 	if p, err := strconv.ParseFloat(text, 64); err == nil && p >= 0 && p <= most {

@@ -1,14 +1,13 @@
 package accumulate
 
 import (
+	"bytes"
 	"encoding/binary"
 	"math"
 	"slices"
 	"sort"
 
-	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/topology/row"
-	"github.com/weirstream/weir/topology/verb"
 )
 
 // continuous implements percentile_cont. The fixed part of its accumulator, the slot, has the
@@ -18,17 +17,68 @@ import (
 // version 2. They are room for new values, so that a long accumulator seldom has to be copied in
 // order to grow.
 //
-// The result is exact for up to maxTallies different values. Beyond that, all values lose their
-// lowest bits, so that neighbours share a tally. They lose as few bits as possible, which gives the
-// same tail in any order of the values.
+// Beyond maxTallies different values, the tail of an exact percentile becomes a tallyTree, and the
+// slot has inTree in place of the lost bits. In an approximate one, all values lose their lowest bits
+// instead, so that neighbours share a tally. They lose as few bits as possible, which gives the same
+// tail in any order of the values. An exact percentile does that too beyond maxExact, and its result
+// is then an error; see limit.go.
 type continuous struct {
+	field Field
 	// fraction is the wanted percentile, from 0 to 1.
 	fraction float64
-	notices  *notice.Counters
 	buf      []byte
 }
 
-func (f *continuous) runIn(ctx *verb.Context) { f.notices = ctx.Notices }
+// maxExact is the most different values of an exact percentile. inTree marks a tallyTree.
+const maxExact, inTree = 1_000_000, 0xff
+
+func (c cell) hasTree() bool { return c.slot[countSize] == inTree }
+
+// lostBits returns the number of low bits that each value of a percentile has lost.
+func (c cell) lostBits() byte {
+	if c.hasTree() {
+		return 0
+	}
+	return c.slot[countSize]
+}
+
+func (c cell) hasValidTallies() bool {
+	if c.hasTree() {
+		return tallyTree(c.tail).valid()
+	}
+	return len(c.tail)%tallySize == 0
+}
+
+// tallies returns the tallies of a percentile in ascending order.
+func (c cell) tallies() []byte {
+	if c.hasTree() {
+		return tallyTree(c.tail).tallies()
+	}
+	return withoutRoom(c.tail)
+}
+
+// mayExceed implements limited.
+func (f *continuous) mayExceed(values int64) bool { return f.field.Exact && values > maxExact }
+
+// admit implements limited.
+func (f *continuous) admit(c cell, v row.Value) error {
+	if !c.hasValidTallies() {
+		return errCorrupt
+	}
+	tree := tallyTree(c.tail)
+	if c.lostBits() > 0 || c.hasTree() && tree.different() >= maxExact && !tree.has(shortened(v.Float(), 0)) {
+		return f.field.tooManyValues()
+	}
+	return nil
+}
+
+// checkExact implements lossy.
+func (f *continuous) checkExact(c cell) error {
+	if c.lostBits() == 0 {
+		return nil
+	}
+	return inexactError{fault: "a stored percentile has rounded its values", call: f.field.approximation()}
+}
 
 // fractionBits is the most bits that a float can lose. Only its sign and its exponent then remain,
 // and they have at most maxTallies combinations.
@@ -88,14 +138,18 @@ func appendTallies(dst, a, b []byte, lost byte) []byte {
 }
 
 // add counts v in its tally if it has one. Otherwise it inserts a tally: in place if the tail has
-// room, and else into a copy. c.slot[countSize] is the number of lost bits.
+// room, and else into a copy.
 func (f *continuous) add(c *cell, v row.Value, _ []byte, _ int64) error {
-	if len(c.tail)%tallySize != 0 {
+	if !c.hasValidTallies() {
 		return errCorrupt
 	}
 
 	addInt(c.slot, 1)
-	x := shortened(v.Float(), c.slot[countSize])
+	x := shortened(v.Float(), c.lostBits())
+	if c.hasTree() {
+		return f.fitTree(c, tallyTree(c.tail).add(x, 1))
+	}
+
 	end := len(withoutRoom(c.tail))
 	at := tallySize * sort.Search(end/tallySize, func(i int) bool { return !precedes(tallied(c.tail[i*tallySize:]), x) })
 	if at < end && isTallyOf(c.tail[at:], x) {
@@ -116,31 +170,53 @@ func (f *continuous) add(c *cell, v row.Value, _ []byte, _ int64) error {
 }
 
 func (f *continuous) merge(c *cell, other cell) error {
-	if len(c.tail)%tallySize != 0 || len(other.tail)%tallySize != 0 {
+	if !c.hasValidTallies() || !other.hasValidTallies() {
 		return errCorrupt
 	}
 
 	addInt(c.slot, readInt(other.slot))
-	c.slot[countSize] = max(c.slot[countSize], other.slot[countSize])
-	f.buf = appendTallies(f.buf[:0], withoutRoom(c.tail), withoutRoom(other.tail), c.slot[countSize])
+	lost := max(c.lostBits(), other.lostBits())
+	switch {
+	case lost == 0 && c.hasTree():
+		return f.fitTree(c, tallyTree(c.tail).addAll(other.tallies()))
+	case lost == 0 && other.hasTree():
+		return f.fitTree(c, tallyTree(bytes.Clone(other.tail)).addAll(c.tallies()))
+	}
+	f.buf = appendTallies(f.buf[:0], c.tallies(), other.tallies(), lost)
+	c.slot[countSize] = lost
 	return f.fit(c)
 }
 
-// fit makes f.buf the tail. While that has more than maxTallies, all values lose one more bit, and
-// the first such loss is counted in a notice. fit then pads a long tail with room for new tallies.
+// fitTree makes tree the tail, or rounds its values if the percentile may not keep them all.
+func (f *continuous) fitTree(c *cell, tree tallyTree) error {
+	if f.field.Exact && tree.different() <= maxExact {
+		c.slot[countSize], c.tail = inTree, tree
+		return nil
+	}
+	c.slot[countSize] = 0
+	return f.round(c, tree.tallies())
+}
+
+// fit stores the tallies in f.buf as the tail.
 func (f *continuous) fit(c *cell) error {
-	for lost := &c.slot[countSize]; len(f.buf) > maxTallies*tallySize; {
+	if f.field.Exact && c.lostBits() == 0 && len(f.buf) > maxTallies*tallySize {
+		return f.fitTree(c, newTallyTree().addAll(f.buf))
+	}
+	return f.round(c, f.buf)
+}
+
+// round makes tallies the tail, and may overwrite them. While they are more than maxTallies, all
+// values lose one more bit. round then pads a long tail with room for new tallies.
+func (f *continuous) round(c *cell, tallies []byte) error {
+	for lost := &c.slot[countSize]; len(tallies) > maxTallies*tallySize; {
 		if *lost >= fractionBits {
 			return errCorrupt
 		}
-		if *lost == 0 {
-			f.notices.Add(notice.PercentileRounded, 1)
-		}
-
 		*lost++
-		f.buf = appendTallies(f.buf[:0], f.buf, nil, *lost)
+		tallies = appendTallies(tallies[:0], tallies, nil, *lost)
 	}
 
+	f.buf = append(f.buf[:0], tallies...)
 	if used := len(f.buf) % tallyBlock; used > 0 && len(f.buf) > tallyBlock {
 		f.buf = append(f.buf, make([]byte, tallyBlock-used)...)
 	}
@@ -152,11 +228,19 @@ func (f *continuous) fit(c *cell) error {
 // values. It first skips most of the tallies before that position.
 func (f *continuous) result(c cell) (row.Value, error) {
 	n := readInt(c.slot)
-	if n == 0 {
+	switch {
+	case n == 0:
 		return row.Value{}, nil
+	case !c.hasValidTallies():
+		return row.Value{}, errCorrupt
+	case f.field.Exact && c.lostBits() > 0:
+		return row.Value{}, f.field.tooManyValues()
 	}
 
 	search := NewInterpolation(f.fraction, n)
+	if c.hasTree() {
+		return search.in(c.tail)
+	}
 	rest, skipped := skipTallies(withoutRoom(c.tail), n, search.Unneeded())
 	search.Skip(skipped)
 	for tally := range slices.Chunk(rest, tallySize) {
@@ -220,6 +304,19 @@ type Interpolation struct {
 // NewInterpolation starts the search among n values.
 func NewInterpolation(fraction float64, n int64) Interpolation {
 	return Interpolation{position: fraction * float64(n-1)}
+}
+
+// in does the whole search among the values of a tree.
+func (s *Interpolation) in(tree tallyTree) (row.Value, error) {
+	for s.Skip(s.Unneeded()); ; {
+		x, count := tree.at(s.seen)
+		if count <= 0 {
+			return row.Value{}, errCorrupt
+		}
+		if !s.Next(x, count) {
+			return s.Result, nil
+		}
+	}
 }
 
 // Unneeded returns the number of least values that the result does not depend on.

@@ -36,6 +36,8 @@ const (
 	VarPopDistinct
 	CollectOnce
 	PercentileCont
+	// ApproxPercentileCont is only a name. A call of it is a PercentileCont that is not Field.Exact.
+	ApproxPercentileCont
 )
 
 var names = [...]string{
@@ -44,7 +46,7 @@ var names = [...]string{
 	Stddev: "stddev", Collect: "collect", CollectSorted: "collect_sorted", CollectDistinct: "collect_distinct",
 	StddevPop: "stddev_pop", VarSamp: "var_samp", VarPop: "var_pop", SumDistinct: "sum_distinct",
 	VarSampDistinct: "var_samp_distinct", VarPopDistinct: "var_pop_distinct", CollectOnce: "collect_once",
-	PercentileCont: "percentile_cont",
+	PercentileCont: "percentile_cont", ApproxPercentileCont: "approx_percentile_cont",
 }
 
 // String returns the name in a pipeline file.
@@ -69,7 +71,9 @@ func (f Function) Sorts() bool { return f == CollectSorted || f == CollectDistin
 func (f Function) Collects() bool { return f == Collect || f == CollectOnce || f.Sorts() }
 
 // Ranks reports whether the result is a percentile.
-func (f Function) Ranks() bool { return f == Percentile || f == PercentileCont }
+func (f Function) Ranks() bool {
+	return f == Percentile || f == PercentileCont || f == ApproxPercentileCont
+}
 
 // Deviates reports whether the result is a standard deviation or a variance.
 func (f Function) Deviates() bool { return f == Stddev || f == StddevPop || f.isVariance() }

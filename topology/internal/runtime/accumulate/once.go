@@ -4,7 +4,6 @@ import (
 	"cmp"
 
 	"github.com/weirstream/weir/internal/base/sized"
-	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/topology/row"
 )
 
@@ -25,9 +24,12 @@ func (f *firstOccurrences) add(c *cell, v row.Value, order []byte, _ int64) (err
 	return f.merge(c, cell{tail: f.item})
 }
 
+// admit implements limited.
+func (f *firstOccurrences) admit(c cell, v row.Value) error { return admitToList(f, c, v) }
+
 // merge merges both lists in the order of their records, and skips each value that the result has
 // already. Only a value of other can occur twice, so f.listed needs only those. Values beyond the
-// limit of the list are dropped and counted in a notice.
+// limit of the list are dropped.
 func (f *firstOccurrences) merge(c *cell, other cell) error {
 	clear(f.listed)
 	for rest := other.tail; len(rest) > 0; {
@@ -37,10 +39,9 @@ func (f *firstOccurrences) merge(c *cell, other cell) error {
 		}
 		f.listed[string(it.text)], rest = false, rest[it.size:]
 	}
-	var n int64
 	var size listSize
 	f.buf = f.buf[:0]
-	for kept, added := c.tail, other.tail; len(kept)+len(added) > 0; {
+	for kept, added := c.tail, other.tail; f.hasRoom(size) && len(kept)+len(added) > 0; {
 		it, keptErr := firstItem(kept)
 		next, addedErr := firstItem(added)
 		if err := cmp.Or(keptErr, addedErr); err != nil {
@@ -51,16 +52,10 @@ func (f *firstOccurrences) merge(c *cell, other cell) error {
 			it, from = next, &added
 		}
 		if f.isFirst(it) {
-			n++
-			if f.hasRoom(size) {
-				size.add(it)
-				f.buf = append(f.buf, (*from)[:it.size]...)
-			}
+			size.add(it)
+			f.buf = append(f.buf, (*from)[:it.size]...)
 		}
 		*from = (*from)[it.size:]
-	}
-	if n > size.values {
-		f.notices.Add(notice.CollectCut, n-size.values)
 	}
 	putInt(c.slot, size.values)
 	c.tail = f.buf

@@ -3,10 +3,11 @@ package accumulate
 import (
 	"bytes"
 	"cmp"
+	"fmt"
+	"strconv"
 
 	"github.com/weirstream/weir/internal/base/headroom"
 	"github.com/weirstream/weir/internal/base/sized"
-	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -68,38 +69,94 @@ func (*edge) result(c cell) (row.Value, error) {
 	return storedValue(c.slot, text)
 }
 
-// These are the default and the maximum of n, the number of values, in a call such as collect(x,
-// n).
+// maxCollected is the greatest n, the number of values, in a call such as collect(x, n).
+// defaultCollected is the Field.Parameter of a call without n.
 const defaultCollected, maxCollected = 100, 1000
 
 // ListBytes limits the JSON of a list. The list ends with the value that reaches this size, so it is
 // the same for any order of the merges. A value above valueBytes is a record error.
 const ListBytes, valueBytes = 2 << 20, 1 << 20
 
-// ListLimit returns the greatest number of values in the list of a call such as collect(x, n). With
-// the setting whole_lists, an n of maxCollected means that only the size in bytes limits the list.
-// No list has more values than bytes, so ListBytes then serves as the number.
-func ListLimit(n int64, ctx *verb.Context) int64 {
-	if ctx.WholeLists && n == maxCollected {
-		return ListBytes
+// ListLimit describes the limits of a list.
+type ListLimit struct {
+	// Values is the number of values that the call asks for. No list has more values than bytes, so
+	// ListBytes stands for all.
+	Values int64
+	// checkedLater is true for a list of SQL, which is no error if it reaches ListBytes. The query also
+	// counts the values, and SORTED_VALUES fails if it reads a list that lacks some.
+	checkedLater bool
+}
+
+// ListLimit returns the limits of the list f. With the setting whole_lists, maxCollected asks for
+// all values.
+func (f Field) ListLimit(wholeLists bool) ListLimit {
+	n, _ := strconv.ParseInt(f.Parameter, 10, 64) // parseParameter checks it
+	switch {
+	case f.Exact:
+		return ListLimit{Values: ListBytes}
+	case wholeLists && n == maxCollected:
+		return ListLimit{Values: ListBytes, checkedLater: f.isSQL()}
 	}
-	return n
+	return ListLimit{Values: n}
+}
+
+// IsExceeded reports whether a list may lack values that its call asks for. It has the given number
+// of values, and that many bytes as JSON.
+func (l ListLimit) IsExceeded(values int64, bytes int) bool {
+	return bytes > ListBytes && values < l.Values && !l.checkedLater
 }
 
 // collection implements collect. The slot has the number of values. For each value in order, the tail
 // has the position of its record and its JSON, both as sized.Append writes them.
 type collection struct {
-	limit int64
+	field Field
+	limit ListLimit
 	// distinct is true for collect_distinct, which stores sort keys in place of positions
 	// (sorted.go). Of the values with the same sort key, the list then keeps only one.
 	distinct        bool
-	notices         *notice.Counters
 	buf, text, item []byte
 }
 
-func (f *collection) runIn(ctx *verb.Context) {
-	f.notices = ctx.Notices
-	f.limit = ListLimit(f.limit, ctx)
+// newCollection returns the function of a list. Until runIn it assumes whole_lists, so that a reader
+// of stored state gets all stored values.
+func newCollection(f Field, distinct bool) collection {
+	return collection{field: f, limit: f.ListLimit(true), distinct: distinct}
+}
+
+func (f *collection) runIn(ctx *verb.Context) { f.limit = f.field.ListLimit(ctx.WholeLists) }
+
+// mayExceed implements limited.
+func (f *collection) mayExceed(int64) bool { return !f.limit.checkedLater }
+
+// admit implements limited.
+func (f *collection) admit(c cell, v row.Value) error { return admitToList(f, c, v) }
+
+// admitToList implements limited.admit for any list. It adds v to a copy of c, unless the list stays
+// short even if JSON escapes each byte of v.
+func admitToList(f function, c cell, v row.Value) error {
+	const escapedBytes, numberBytes = len(`\u0000`), 400
+	if len(c.tail)+escapedBytes*len(v.Text())+numberBytes < ListBytes {
+		return nil
+	}
+	trial := cell{slot: bytes.Clone(c.slot), tail: c.tail} // a list never changes its tail in place
+	if err := f.add(&trial, v, nil, 1); err != nil {
+		return err
+	}
+	_, err := f.result(trial)
+	return err
+}
+
+// checkExact implements lossy. A full list does not show whether a further value has come. The
+// stored list may be from a pipeline without whole_lists.
+func (f *collection) checkExact(c cell) error {
+	values, err := f.writeJSON(c)
+	if err != nil || values < f.field.ListLimit(false).Values && len(f.text) <= ListBytes {
+		return err
+	}
+	return inexactError{
+		fault: fmt.Sprintf("a stored list may have been cut after %d values", values),
+		call:  call(f.field.Function, f.field.Argument, fmt.Sprint(min(values, maxCollected))),
+	}
 }
 
 // listSize measures a list while it is built.
@@ -110,7 +167,9 @@ func (s *listSize) add(it item) {
 	s.bytes += int64(len(it.text) + len(","))
 }
 
-func (f *collection) hasRoom(s listSize) bool { return s.values < f.limit && s.bytes < ListBytes }
+func (f *collection) hasRoom(s listSize) bool {
+	return s.values < f.limit.Values && s.bytes < ListBytes
+}
 
 // item is one value in the tail of a collection, with the position of its record and its JSON. size
 // is its length in the tail. The zero item stands for the end of a list.
@@ -146,24 +205,23 @@ func (it item) before(other item) bool {
 
 func (f *collection) add(c *cell, v row.Value, order []byte, _ int64) (err error) {
 	// A value without a position would go last, so a full list drops it without a merge.
-	if len(order) == 0 && readInt(c.slot) >= f.limit {
-		f.notices.Add(notice.CollectCut, 1)
+	if len(order) == 0 && readInt(c.slot) >= f.limit.Values {
 		return nil
 	}
 	if f.text, err = v.AppendJSON(f.text[:0]); err != nil {
 		return err
 	}
 	f.item = sized.Append(sized.Append(f.item[:0], order), f.text)
-	return f.mergeItems(c, f.item, 1)
+	return f.mergeItems(c, f.item)
 }
 
 func (f *collection) merge(c *cell, other cell) error {
-	return f.mergeItems(c, other.tail, readInt(other.slot))
+	return f.mergeItems(c, other.tail)
 }
 
-// mergeItems merges a tail with count values into c. Both lists are sorted by position. The merge
-// stops at the limits of the list, and counts the dropped values in a notice.
-func (f *collection) mergeItems(c *cell, added []byte, count int64) error {
+// mergeItems merges a tail into c. Both lists are sorted by position. The merge stops at the limits
+// of the list.
+func (f *collection) mergeItems(c *cell, added []byte) error {
 	kept, size := c.tail, listSize{}
 	f.buf = headroom.Grow(f.buf, len(kept)+len(added))
 	for f.hasRoom(size) && len(kept)+len(added) > 0 {
@@ -176,7 +234,7 @@ func (f *collection) mergeItems(c *cell, added []byte, count int64) error {
 			return err
 		}
 		if f.distinct && bytes.Equal(next.order, old.order) {
-			added, next, count = added[next.size:], item{}, count-1
+			added, next = added[next.size:], item{}
 		}
 		if next.before(old) {
 			f.buf, added = append(f.buf, added[:next.size]...), added[next.size:]
@@ -185,9 +243,6 @@ func (f *collection) mergeItems(c *cell, added []byte, count int64) error {
 			f.buf, kept = append(f.buf, kept[:old.size]...), kept[old.size:]
 			size.add(old)
 		}
-	}
-	if cut := readInt(c.slot) + count - size.values; cut > 0 {
-		f.notices.Add(notice.CollectCut, cut)
 	}
 	putInt(c.slot, size.values)
 	// The tail shares its memory with f.buf, so it is valid only until the next merge. Scratch keeps
@@ -198,17 +253,30 @@ func (f *collection) mergeItems(c *cell, added []byte, count int64) error {
 
 // result returns the values as a JSON array, which is empty if there are none.
 func (f *collection) result(c cell) (row.Value, error) {
+	values, err := f.writeJSON(c)
+	if err != nil {
+		return row.Value{}, err
+	}
+	if f.limit.IsExceeded(values, len(f.text)) {
+		return row.Value{}, f.field.TooLong(values)
+	}
+	return row.FromJSON(f.text)
+}
+
+// writeJSON sets f.text to the list as an array, and returns the number of its values. After an edit
+// has lowered the limit, the tail may have further values.
+func (f *collection) writeJSON(c cell) (values int64, err error) {
 	f.text = append(f.text[:0], '[')
-	for rest := c.tail; len(rest) > 0; {
+	for rest := c.tail; len(rest) > 0 && values < f.limit.Values; values++ {
 		it, err := firstItem(rest)
 		if err != nil {
-			return row.Value{}, err
+			return 0, err
 		}
-		if len(f.text) > 1 {
+		if values > 0 {
 			f.text = append(f.text, ',')
 		}
 		f.text, rest = append(f.text, it.text...), rest[it.size:]
 	}
 	f.text = append(f.text, ']')
-	return row.FromJSON(f.text)
+	return values, nil
 }

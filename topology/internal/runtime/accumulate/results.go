@@ -100,7 +100,8 @@ func callName(f Field) string {
 
 // sameCall reports whether two columns accumulate the same values in the same way.
 func (c Column) sameCall(d Column) bool {
-	if c.Function != d.Function || c.Parameter != d.Parameter || (c.Argument == nil) != (d.Argument == nil) {
+	if c.Function != d.Function || c.Parameter != d.Parameter || c.Exact != d.Exact ||
+		(c.Argument == nil) != (d.Argument == nil) {
 		return false
 	}
 	return c.Argument == nil ||

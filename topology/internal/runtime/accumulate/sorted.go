@@ -60,3 +60,6 @@ func (f *sortedCollection) add(c *cell, v row.Value, _ []byte, weight int64) (er
 	}
 	return f.collection.add(c, v, f.key, weight)
 }
+
+// admit implements limited.
+func (f *sortedCollection) admit(c cell, v row.Value) error { return admitToList(f, c, v) }

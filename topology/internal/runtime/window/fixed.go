@@ -124,6 +124,11 @@ func (h *fixed) setPaneTimer(c *keyed.Call) error {
 // updateEach adds a record to each of its windows, which have one pane each, and emits their rows.
 // If the output is full, it asks to be resumed at the next window.
 func (h *fixed) updateEach(c *keyed.Call, r *record.Record, first, last int64) error {
+	if c.Cursor == nil {
+		if err := h.admitProvisional(c, first, last); err != nil {
+			return err
+		}
+	}
 	for i := first; i <= last; i++ {
 		if i > first && c.Full() {
 			c.Resume(record.AppendTime(h.buf[:0], i))

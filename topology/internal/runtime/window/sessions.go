@@ -64,6 +64,11 @@ func (h *sessions) Record(c *keyed.Call, r *record.Record) error {
 	if err := h.contents.Read(c, r); err != nil {
 		return err
 	}
+	if h.provisional {
+		if err := h.admitProvisional(c, 0, 0); err != nil {
+			return err
+		}
+	}
 	start, end, err := h.extend(c, t)
 	if err != nil {
 		return err

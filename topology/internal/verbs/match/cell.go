@@ -57,6 +57,15 @@ func (c Cell) same(other Cell) bool {
 	return c.Type == other.Type && c.describe("") == other.describe("") && c.SameCall(other.Field)
 }
 
+// source returns the index of the stored cell that c continues, or -1. It prefers one that is as
+// exact as c.
+func (c Cell) source(stored []Cell) int {
+	if i := slices.IndexFunc(stored, func(was Cell) bool { return c.same(was) && c.Exact == was.Exact }); i >= 0 {
+		return i
+	}
+	return slices.IndexFunc(stored, c.same)
+}
+
 // cellCodec reads and extends the bytes of one Cell. It belongs to one goroutine.
 type cellCodec struct {
 	// aggregate is nil for a positional cell. Only such a cell uses schema, offset and last.

@@ -33,7 +33,7 @@ func (s *State) Compare(stored verb.State) (c verb.Comparison) {
 	}
 	sources := make([]int, len(s.Cells))
 	for i, cell := range s.Cells {
-		sources[i] = slices.IndexFunc(was.Cells, cell.same)
+		sources[i] = cell.source(was.Cells)
 		if sources[i] < 0 {
 			c.Fields = append(c.Fields, verb.FieldChange{
 				Field: cell.Name, Fate: verb.New, Nulls: true,
@@ -41,7 +41,7 @@ func (s *State) Compare(stored verb.State) (c verb.Comparison) {
 			})
 		}
 	}
-	if !slices.EqualFunc(was.Cells, s.Cells, Cell.same) {
+	if !slices.EqualFunc(was.Cells, s.Cells, Cell.same) || !slices.IsSorted(sources) {
 		c.Migrate = func(_, _ time.Time) verb.Migration { return was.moveCells(sources) }
 	}
 	return c

@@ -29,6 +29,8 @@ type handler struct {
 	table   verb.Table
 	matcher matcher
 	parking *parking
+	// overflow is that of the current call.
+	overflow overflow
 	// entry is that of the current call, and stored is the value that it was read from.
 	entry       entry
 	stored, buf []byte
@@ -44,10 +46,12 @@ func (p *plan) operator(ctx *verb.Context) (verb.Operator, error) {
 		return nil, err
 	}
 	h := &handler{plan: p, ctx: ctx, table: table}
-	if h.parking, err = newParking(p, eval); err != nil {
+	if h.parking, err = newParking(p, eval, &h.overflow); err != nil {
 		return nil, err
 	}
-	h.matcher = matcher{plan: p, eval: eval, parking: h.parking, empty: h.parking.empty, seen: map[string]bool{}}
+	h.matcher = matcher{
+		plan: p, eval: eval, parking: h.parking, overflow: &h.overflow, empty: h.parking.empty, seen: map[string]bool{},
+	}
 	options := keyed.Options{Ordered: !p.arrival, Arrival: p.arrival, NewValues: true}
 	options.SortKey = p.thenBy.OfRecords(ctx)
 	return keyed.New(ctx, options, h)
@@ -84,12 +88,23 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 	if len(h.entry.runs) > 0 {
 		now = max(now, h.entry.last)
 	}
-	discarded, err := h.matcher.advance(&h.entry, r, now)
-	if err != nil {
+	if err := h.matcher.advance(&h.entry, r, now); err != nil {
 		return err
 	}
-	// Report the attempts that were discarded because the key has too many runs or bytes.
-	for range discarded {
+	if err := h.release(c, c.Time-1); err != nil {
+		return err
+	}
+	// Nothing is stored so far, and package keyed discards the results of a call that fails.
+	if err := h.overflow.err(r.Key); err != nil {
+		return err
+	}
+	h.reportCut(r)
+	return h.store(c, h.matcher.taken)
+}
+
+// reportCut counts the attempts that the option limit has discarded at the record r.
+func (h *handler) reportCut(r *record.Record) {
+	for range h.overflow.cut {
 		if h.ctx.Notices.Count(notice.MatchCut) {
 			example := notice.Example{
 				Source: r.Source, Partition: r.Partition, Offset: r.Offset, Text: "the key " + string(r.Key),
@@ -97,13 +112,12 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 			h.ctx.Notices.Keep(notice.MatchCut, example)
 		}
 	}
-	if err := h.release(c, c.Time-1); err != nil {
-		return err
-	}
-	return h.store(c, h.matcher.taken)
 }
 
 // Timer implements keyed.Handler. The attempt that has set the timer may be gone.
+//
+// Parked runs may turn out not to fit when they are brought up to date. A timer cannot be refused, so
+// on_error then decides whether the job goes on without those runs.
 func (h *handler) Timer(c *keyed.Call, _ []byte) error {
 	if err := h.load(c); err != nil {
 		return err
@@ -114,10 +128,19 @@ func (h *handler) Timer(c *keyed.Call, _ []byte) error {
 	if err := h.release(c, c.Time); err != nil {
 		return err
 	}
+	if cause := h.overflow.err(c.Key); cause != nil {
+		if err := step.Refuse(h.ctx.Reject, new(c.Blank()), cause); err != nil {
+			return step.Fatal(err)
+		}
+	}
+	if h.overflow.cut > 0 {
+		h.ctx.Notices.Add(notice.MatchCut, h.overflow.cut)
+	}
 	return h.store(c, false)
 }
 
 func (h *handler) load(c *keyed.Call) (err error) {
+	h.overflow = overflow{}
 	if h.stored, _, err = h.table.Get(c.Group, c.Key); err != nil {
 		return err
 	}
@@ -201,6 +224,7 @@ func (h *handler) release(c *keyed.Call, past int64) error {
 			for len(runs) > 0 && runs[0].first < attempt[i].resume {
 				runs = runs[1:]
 			}
+			h.overflow.supersede(attempt[i])
 			err = h.emit(c, matchSide, attempt[i])
 		} else if h.timeouts {
 			err = h.emit(c, timeoutSide, attempt[0])

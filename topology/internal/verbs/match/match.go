@@ -65,8 +65,8 @@ func Verb() verb.Verb {
 			Name: "timeout", Doc: "The name of a branch that gets the fields of select for each partial match " +
 				"that runs out of time.",
 		},
-		{Name: "limit", Doc: "The most partial matches of one key, from 1 to 100000, which is the default. " +
-			"Beyond it, the newest are discarded and counted."},
+		{Name: "limit", Doc: "Keeps only this many partial matches of one key, from 1 to 100000, " +
+			"and discards the newest. Without it, a record that leads to more than 100000 goes to on_error."},
 		{Name: "values", Form: verb.Map, Doc: "Names for calls such as `last(failed.ip)`. " +
 			"The form `sql(\"...\")` reads the match only through these names."},
 		{Name: "then_by", Form: verb.Strings, Doc: "Expressions that order the records " +
@@ -103,8 +103,9 @@ type plan struct {
 	thenBy top.SortKey
 	// within is the time in which a match must end, in milliseconds.
 	within int64
-	// limit is the most runs that one key may have.
+	// limit is the most runs that one key may have. cuts is true if the option limit gives it.
 	limit int
+	cuts  bool
 	// relaxed is true if a run ignores a record that does not fit. timeouts is true if the attempts
 	// that run out of time go to a branch.
 	relaxed, timeouts bool
@@ -150,7 +151,7 @@ func (p *plan) compileOptions(c *verb.Compiler, section verb.Arg) {
 		c.Errorf(section.Get("timeout"), "nothing times out with within: forever; set a duration")
 	}
 	if limit := section.Get("limit"); limit.Given() {
-		p.limit = int(c.Int(limit, 1, rowpattern.MaxPartial))
+		p.limit, p.cuts = int(c.Int(limit, 1, rowpattern.MaxPartial)), true
 	}
 	p.thenBy = top.CompileSortKey(c, section.Get("then_by"))
 	p.compileSkip(c, section.Get("skip"))

@@ -20,6 +20,8 @@ type matcher struct {
 	*plan
 	eval    *evaluator
 	parking *parking
+	// overflow gets the attempts that do not fit.
+	overflow *overflow
 	// empty has the cells of a run without records.
 	empty [][]byte
 	// number is the number of the current record in its key, and taken is true once a run has taken
@@ -38,34 +40,38 @@ type matcher struct {
 }
 
 // advance gives r to the runs of e and to a new attempt that starts with r. now is the event time
-// of r, or that of the last taken record if r has arrived out of order. advance returns the number
-// of attempts that it has discarded because the key has too many runs or bytes. Older attempts take
-// precedence.
-func (m *matcher) advance(e *entry, r *record.Record, now int64) (discarded int64, err error) {
+// of r, or that of the last taken record if r has arrived out of order. If the key has too many
+// runs or bytes, older attempts take precedence; see limit.go.
+func (m *matcher) advance(e *entry, r *record.Record, now int64) error {
 	m.eval.load(r)
 	m.number, m.taken, m.next, m.bytes = e.taken+1, false, m.next[:0], 0
 	e.runs = append(e.runs, run{first: m.number, start: now, cells: m.empty})
 	rest, err := m.advanceParked(e)
 	if err != nil {
-		return 0, err
+		return err
 	}
 	for len(rest) > 0 {
 		var attempt []run
 		attempt, rest = cutAttempt(rest)
 		runs, bytes, used := len(m.next), m.bytes, len(m.eval.bytes)
 		if err := m.advanceAttempt(attempt); err != nil {
-			return 0, err
+			return err
 		}
-		if m.exceeded() {
-			m.next, m.bytes, m.eval.bytes = m.next[:runs], bytes, m.eval.bytes[:used]
-			discarded++
+		if !m.exceeded() {
+			continue
 		}
+		if m.isCut(m.parkedRuns + len(m.next)) {
+			m.overflow.cut++
+		} else {
+			m.overflow.discard(attempt[0].first, m.parkedRuns+runs)
+		}
+		m.next, m.bytes, m.eval.bytes = m.next[:runs], bytes, m.eval.bytes[:used]
 	}
 	e.runs, m.next = m.next, e.runs
 	if m.taken {
 		e.taken, e.last = m.number, now
 	}
-	return discarded, nil
+	return nil
 }
 
 // advanceParked advances the parked runs through their proxy, which is e.runs[0], and returns the

@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
@@ -58,10 +57,13 @@ func (p *parked) count() int { return int(p.tail - p.head) }
 // the parked one, and the delta since the run before it was parked. Only save changes the table, so
 // a record that fails leaves no trace.
 type parking struct {
-	eval  *evaluator
-	skip  skip
-	steps int
-	table verb.Table
+	plan *plan
+	eval *evaluator
+	// overflow gets the runs that do not fit.
+	overflow *overflow
+	skip     skip
+	steps    int
+	table    verb.Table
 	// permitted is false if a cell is a list or a percentile, which cannot be merged cheaply. No
 	// key starts to park then.
 	permitted bool
@@ -78,9 +80,9 @@ type parking struct {
 	key, buf []byte
 }
 
-func newParking(p *plan, eval *evaluator) (_ *parking, err error) {
+func newParking(p *plan, eval *evaluator, o *overflow) (_ *parking, err error) {
 	k := &parking{
-		eval: eval, skip: p.skip, steps: len(p.steps), permitted: true,
+		plan: p, eval: eval, overflow: o, skip: p.skip, steps: len(p.steps), permitted: true,
 		tested: make([]byte, len(p.cells)), empty: make([][]byte, len(p.cells)),
 	}
 	for i, c := range p.cells {
@@ -152,6 +154,7 @@ func (k *parking) follow(delta, proxy *run, number int64, variable string) (err 
 // outgrown maxKeyBytes, it discards the newest.
 func (k *parking) unpark(e *entry) error {
 	var newestFirst []run
+	var discarded []int64
 	proxy, delta, size := e.runs[0], e.parked.delta, 0
 	for number := e.parked.tail - 1; number >= e.parked.head; number-- {
 		r, before, err := k.read(number)
@@ -168,8 +171,15 @@ func (k *parking) unpark(e *entry) error {
 		newestFirst, proxy = append(newestFirst, r), r
 		for size += r.size(); size > maxKeyBytes; newestFirst = newestFirst[1:] {
 			size -= newestFirst[0].size()
+			discarded = append(discarded, newestFirst[0].first)
 			newestFirst[0] = run{}
-			k.eval.ctx.Notices.Add(notice.MatchCut, 1)
+		}
+	}
+	for _, first := range discarded {
+		if k.plan.isCut(len(newestFirst) + 1) {
+			k.overflow.cut++
+		} else {
+			k.overflow.discard(first, len(newestFirst))
 		}
 	}
 

@@ -136,7 +136,7 @@ func (c *formulaCompiler) intern(cell Cell, column accumulate.Column) *reference
 	cell.Name = cell.describe(cell.Argument)
 	column.Name = cell.Name
 	for _, r := range c.plan.references {
-		if r.Name == cell.Name {
+		if r.Name == cell.Name && r.Exact == cell.Exact {
 			return r
 		}
 	}

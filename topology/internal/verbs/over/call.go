@@ -93,7 +93,8 @@ func (c call) spelled(text func(*expression.Program) string) string {
 // same reports whether two calls have the same results, however they are spelled.
 func (c call) same(d call) bool {
 	canonical := func(p *expression.Program) string { return p.Scalar().Canonical() }
-	return c.Function == d.Function && c.Type == d.Type && c.spelled(canonical) == d.spelled(canonical)
+	return c.Function == d.Function && c.Type == d.Type && c.Exact == d.Exact &&
+		c.spelled(canonical) == d.spelled(canonical)
 }
 
 // isCall tells the verb's calls from other functions, which include max(a, b).

@@ -82,15 +82,15 @@ func (s *State) Compare(stored verb.State) (c verb.Comparison) {
 // source returns the index of the stored call that c continues, or -1. The two must agree in
 // function, argument, type, offset and kind of frame. The frames must both count rows or both be
 // ranges, and must both slide or both reach back to the key's first record. Among the stored calls
-// that agree, one with the same size and default is preferred, and then the one with the largest
-// frame.
+// that agree, one with the same size, exactness and default is preferred, and then the one with the
+// largest frame.
 func (c Call) source(stored []Call) int {
 	best := -1
 	for i, was := range stored {
 		switch {
 		case !c.SameCall(was.Field), c.Type != was.Type, c.Offset != was.Offset, c.Range != was.Range,
 			c.Size > 0 != (was.Size > 0):
-		case c.Size == was.Size && expression.SameTokens(c.Default, was.Default):
+		case c.Size == was.Size && c.Exact == was.Exact && expression.SameTokens(c.Default, was.Default):
 			return i
 		case best < 0 || was.Size > stored[best].Size:
 			best = i

@@ -40,8 +40,10 @@ type handler struct {
 	// items and trackers have an element for each call.
 	items    []frame
 	trackers []tracker
-	waiting  waitingRoom
-	timers   expiry.Timers
+	// limited has the indexes of the calls that can refuse a value.
+	limited []int
+	waiting waitingRoom
+	timers  expiry.Timers
 	// steps is the work that the current keyed.Call may still do; see stepsPerCall.
 	steps int
 	buf   []byte
@@ -62,6 +64,9 @@ func (p *plan) newOperator(ctx *verb.Context) (_ verb.Operator, err error) {
 		h.items[i].track = &h.head.tracks[i]
 		if h.items[i].table, err = ctx.Table(frameTable(i)); err == nil {
 			h.trackers[i], err = newTracker(ctx, &p.calls[i], &h.items[i])
+		}
+		if hasLimit(h.trackers[i]) {
+			h.limited = append(h.limited, i)
 		}
 	}
 	if err != nil {
@@ -157,6 +162,9 @@ func (h *handler) process(c *keyed.Call, r *record.Record) (err error) {
 		if err := h.evaluate(r); err != nil {
 			return err
 		}
+	}
+	if err := h.admit(c); err != nil {
+		return err
 	}
 	if err := h.add(c, now); err != nil {
 		return err

@@ -24,6 +24,12 @@ func (l *list) keyOf(c *keyed.Call, level int, n int64) []byte {
 	return l.key
 }
 
+// isBlock reports whether the key of an entry has a level above 0.
+func isBlock(key []byte) bool {
+	const suffixSize = 1 + 8
+	return len(key) > suffixSize && key[len(key)-suffixSize] > 0
+}
+
 // get returns a copy of an entry that must exist. The copy is valid until the next get.
 func (l *list) get(c *keyed.Call, level int, n int64) ([]byte, error) {
 	value, found, err := l.table.Get(c.Group, l.keyOf(c, level, n))

@@ -57,7 +57,6 @@ func newTracker(ctx *verb.Context, c *call, f *frame) (tracker, error) {
 	if c.column.Function.FoldsDistinct() {
 		return &distinct{frame: f, slides: c.Size > 0, total: &running{frame: f, accumulators: a}}, nil
 	}
-	// Functions such as collect need ctx for their warnings and for the limit on a list's length.
 	a.RunIn(ctx)
 	retractable := []accumulate.Function{accumulate.Count, accumulate.Sum, accumulate.Avg}
 	// A frame without a start never loses a value. Deviations and variances can retract one, too.

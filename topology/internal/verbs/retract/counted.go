@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"strconv"
 
-	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
@@ -28,14 +27,14 @@ type counted struct {
 	// column is the index of the field among the aggregates.
 	column   int
 	function accumulate.Function
-	// percent is the parameter of a percentile, and limit is the most elements of a sorted list.
+	field    accumulate.Field
+	// percent is the parameter of a percentile, and limit is that of a sorted list.
 	percent float64
-	limit   int64
+	limit   accumulate.ListLimit
 	// name tells the tree of this field from the other trees of a group.
 	name      []byte
 	tree      *btree.Tree
 	arguments *accumulate.Arguments
-	notices   *notice.Counters
 	// bookmarks speeds up percentile_cont; see percentile.go.
 	bookmarks bookmarks
 	// key and value are scratch memory. value also holds the text of the last result.
@@ -53,12 +52,12 @@ func isCounted(f accumulate.Function) bool {
 func newCounted(i int, column accumulate.Column, tree *btree.Tree, h *handler) *counted {
 	f := &counted{
 		column: i, function: column.Function, name: binary.AppendUvarint(nil, uint64(i)), tree: tree,
-		arguments: h.arguments, notices: h.ctx.Notices,
+		arguments: h.arguments, field: column.Field(),
 	}
 	f.percent, _ = strconv.ParseFloat(column.Parameter, 64) // Compile has checked the parameter
 	// The parameter of a sorted list is its limit, and no percentage.
 	if f.function.Sorts() {
-		f.limit = accumulate.ListLimit(int64(f.percent), h.ctx)
+		f.limit = f.field.ListLimit(h.ctx.WholeLists)
 	}
 	return f
 }

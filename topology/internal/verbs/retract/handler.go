@@ -2,7 +2,6 @@ package retract
 
 import (
 	"github.com/weirstream/weir/internal/report/failing"
-	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
@@ -212,11 +211,6 @@ func (h *handler) apply(c *keyed.Call, r *record.Record, value []byte, weight in
 		}
 		count := h.accumulators.Count(g.accumulator, field.column) + added
 		h.accumulators.SetCount(g.accumulator, field.column, count)
-		// The function collects a sorted list (Sorts). The group now has more values than that list
-		// may hold, so the result leaves one out.
-		if field.function.Sorts() && added > 0 && count > field.limit {
-			h.ctx.Notices.Add(notice.CollectCut, 1)
-		}
 	}
 	return nil
 }

@@ -3,7 +3,7 @@ package retract
 import (
 	"encoding/binary"
 
-	"github.com/weirstream/weir/internal/report/notice"
+	"github.com/weirstream/weir/internal/report/columnerror"
 	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
@@ -11,11 +11,11 @@ import (
 )
 
 // list returns the result of collect_sorted or collect_distinct. The tree also has the values
-// beyond the limit, because they enter the list when others are retracted. The list is also cut once
-// its text has reached accumulate.ListBytes.
+// beyond the limit, because they enter the list when others are retracted. The list ends once its
+// text has reached accumulate.ListBytes.
 func (f *counted) list(c *keyed.Call) (row.Value, error) {
 	f.value = append(f.value[:0], '[')
-	room := f.limit
+	room := f.limit.Values
 	err := f.tree.SelectKey(c.Group, c.Key, f.name).Scan(nil, func(e btree.Entry) (more bool, err error) {
 		rows, n := binary.Varint(e.Value)
 		if n <= 0 {
@@ -26,10 +26,9 @@ func (f *counted) list(c *keyed.Call) (row.Value, error) {
 		}
 		for range min(rows, room) {
 			if len(f.value) >= accumulate.ListBytes {
-				f.notices.Add(notice.CollectCut, 1)
 				return false, nil
 			}
-			if room < f.limit {
+			if room < f.limit.Values {
 				f.value = append(f.value, ',')
 			}
 			f.value, room = append(f.value, e.Value[n:]...), room-1
@@ -40,6 +39,9 @@ func (f *counted) list(c *keyed.Call) (row.Value, error) {
 		return row.Value{}, err
 	}
 	f.value = append(f.value, ']')
+	if values := f.limit.Values - room; f.limit.IsExceeded(values, len(f.value)) {
+		return row.Value{}, columnerror.Wrap(f.field.Name, f.field.TooLong(values))
+	}
 	return row.FromJSON(f.value)
 }
 

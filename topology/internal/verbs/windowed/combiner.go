@@ -41,7 +41,7 @@ func compileCombiner(c *verb.Compiler, columns accumulate.Columns, s *State) *ve
 // SharesPartials reports whether a partial result may be computed once and then copied to several
 // keys, as the optimizer does for ROLLUP (see foldBeforeSets). That excludes functions that depend
 // on the order of the records, such as first. It also excludes lists and percentiles, whose
-// warnings count the values cut off or rounded, and would count them once for all the copies.
+// partial results are about as large as their records.
 func (s *State) SharesPartials() bool {
 	return !slices.ContainsFunc(s.Fields, func(field accumulate.Field) bool {
 		f, _ := accumulate.Parse(field.Function)

@@ -68,6 +68,7 @@ func Compare(p diff.Pair) *Result {
 		// the layout of an earlier release, and the other migrations read the current layout.
 		// compareRest must come last, because it may refuse any difference that is left.
 		s.include(released.EntriesOf(was))
+		s.checkExact()
 		s.endFinalRows()
 		s.matchEventTime(p.Before, p.Now)
 		// If the step stores input records only to queue them, and takes them on arrival, its queue
