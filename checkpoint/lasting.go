@@ -15,6 +15,7 @@ const (
 	totalsOperator = "weir.totals"
 	ratesOperator  = "weir.rates"
 	eraOperator    = "weir.era"
+	sinksOperator  = "weir.sinks"
 	// startsOperator has Written.TableStarts, which an earlier release may leave out in the same way.
 	startsOperator = "weir.table_starts"
 	marksOperator  = "weir.read_marks"
@@ -22,6 +23,9 @@ const (
 
 // appendLasting appends the handles that m needs.
 func (m *Manifest) appendLasting(states []record.StateHandle) []record.StateHandle {
+	if len(m.Sinks.Delivered)+len(m.Sinks.KeyForms) > 0 {
+		states = append(states, supplement(sinksOperator, m.Sinks))
+	}
 	if len(m.Marks) > 0 {
 		states = append(states, supplement(marksOperator, m.Marks))
 	}
@@ -52,6 +56,7 @@ func (m *Manifest) unpackLasting() error {
 		m.unpackTableStarts(),
 		m.cutSupplement(eraOperator, &m.Era),
 		m.cutSupplement(marksOperator, &m.Marks),
+		m.cutSupplement(sinksOperator, &m.Sinks),
 	)
 }
 

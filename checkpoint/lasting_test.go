@@ -76,3 +76,12 @@ func TestTheEraMatchesItsGoldenFile(t *testing.T) {
 	m.Era = Era{Pipeline: "0a1b2c3d4e5f", Run: "000002.abc"}
 	checkGolden(t, "era-manifest.json", m, (*Manifest).Encode, Decode)
 }
+
+func TestSinksMatchTheirGoldenFile(t *testing.T) {
+	m := lastingManifest()
+	m.Sinks = Sinks{
+		Delivered: []record.Position{{Source: "s", Topic: "a", Partition: 1, Offset: 9}},
+		KeyForms:  map[string]string{"b": "format json"},
+	}
+	checkGolden(t, "sinks-manifest.json", m, (*Manifest).Encode, Decode)
+}

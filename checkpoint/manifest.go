@@ -119,6 +119,8 @@ type Manifest struct {
 	Era Era `json:"-"`
 	// Marks tells how old the unread input can be. It is stored in the same way.
 	Marks readmark.List `json:"-"`
+	// Sinks is stored in the same way too.
+	Sinks Sinks `json:"-"`
 }
 
 // version returns the oldest manifest version that can represent m.

@@ -43,8 +43,9 @@ type attempt struct {
 	written written
 	// idleness collects how long each input partition has been quiet, for the next attempt.
 	idleness finalIdleness
-	cursors  *deliver.Cursors
 	marks    readmark.Collector
+	// cursors are those of services, and delivered those of the other destinations.
+	cursors, delivered *deliver.Cursors
 	// tables has the content of the sources that read a file.
 	tables      *tablefiles.Set
 	checkpoints *checkpoints
@@ -97,7 +98,7 @@ type steps struct {
 // build creates the coordinator's components of the attempt.
 func (a *attempt) build() (err error) {
 	s := a.settings
-	a.cursors = deliver.NewCursors(a.Base.Cursors)
+	a.cursors, a.delivered = deliver.NewCursors(a.Base.Cursors), deliver.NewCursors(a.Sinks.Delivered)
 	a.bound = bounded.NewTracker(a.Bound, a.Ends, a.StartPositions())
 	a.tracker = repair.NewTracker(a.WrittenBefore, a.Repair)
 	a.databases = a.tracker.AwaitDatabases(a.settings.Graph)
@@ -175,6 +176,7 @@ func (a *attempt) report(ctx context.Context, r control.Report) error {
 	}
 	a.cursors.Update(r.Cursors)
 	a.marks.Add(int64(r.Checkpoint), r.Marks)
+	a.delivered.Update(r.Cursors)
 	a.idleness.add(r.Idleness)
 	a.bound.Report(&r)
 	a.tracker.Report(&r)

@@ -137,6 +137,7 @@ func (c *checkpoints) Prepare(ctx context.Context, done coordinator.Complete) (m
 		Savepoint: a.Base.Savepoint, Era: a.Era,
 		Positions: slices.Concat(done.Positions, c.unread), States: states, InFlight: done.InFlight,
 		Cursors: a.cursors.List(), Marks: a.marks.Take(int64(done.Checkpoint)),
+		Sinks: checkpoint.Sinks{Delivered: a.delivered.List(), KeyForms: a.Sinks.KeyForms},
 		Bound: a.Bound, TableFiles: a.tables.Stored(),
 	}
 	a.tracker.Complete(m)

@@ -389,8 +389,7 @@ func TestCursorsFollowTheTopicAndAreNotDroppedSilently(t *testing.T) {
 		b.stop()
 
 		b.settings.Graph = b.graph("renamed", false)
-		b.dropState("deliver:" + b.copies)
-		b.process(10)
+		b.process(10) // needs no flag, because the service has all records
 		if m, err := sidecar.LastCommitted(t.Context(), b.settings, b.catalog()); err != nil || len(m.Cursors) > 0 {
 			t.Errorf("the last checkpoint is %+v, %v", m, err)
 		}

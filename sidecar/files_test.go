@@ -182,27 +182,43 @@ func TestALostDirectoryBlocksFilesUntilTheLossIsAccepted(t *testing.T) {
 	b.stop()
 }
 
-func TestAChangedTopicOfADestinationIsReported(t *testing.T) {
+func TestATopicOfFilesChangesOnlyWithoutABacklog(t *testing.T) {
 	t.Parallel()
 	b := newFilesBench(t)
-	warning := "topic " + b.copies + " no longer has a destination"
-	run := func(warns bool) *topology.Graph {
-		b.writeLines("json", "roll: {every: 24h}")
-		b.start()
-		b.awaitStatus("the sink", func(s admin.Status) bool { return len(s.Deliveries) > 0 })
-		if got := fmt.Sprint(b.job.Status().Warnings); strings.Contains(got, warning) != warns {
-			t.Errorf("the warnings are %s", got)
-		}
-		b.stop()
+	former := b.copies
+	writeTo := func(topic string) *topology.Graph {
+		b.copies = topic
+		b.writeLines("json", "roll: {every: 1s}")
 		return b.settings.Graph
 	}
-	before := run(false)
-	b.copies = b.counts
-	if c, err := ops.ComparePipelines(before, run(true), "old.yaml"); err != nil ||
-		!strings.Contains(fmt.Sprint(c.Changes), warning) {
+	before := writeTo(former)
+	if err := os.WriteFile(b.dir+"/odd=0", nil, 0o600); err != nil { // takes the name of a directory
+		t.Fatal(err)
+	}
+	b.process(20)
+
+	after := writeTo(b.counts)
+	if c, err := ops.ComparePipelines(before, after, "old.yaml"); err != nil ||
+		!strings.Contains(fmt.Sprint(c.Changes), "topic "+former+" loses its destination") {
 		t.Errorf("the comparison is %+v, %v", c, err)
 	}
-	run(false)
+	b.refusedWith("deliver:" + former)
+
+	if err := os.Remove(b.dir + "/odd=0"); err != nil {
+		t.Fatal(err)
+	}
+	writeTo(former)
+	b.start()
+	b.e.Until("the files", b.compare)
+	b.awaitStatus("no lag", func(s admin.Status) bool {
+		d := s.Deliveries
+		return len(d) == 2 && min(d[0].Cursor, d[1].Cursor) > 0 && d[0].Lag+d[1].Lag == 0
+	})
+	b.stop()
+	writeTo(b.counts)
+	b.start()
+	b.running()
+	b.stop()
 }
 
 // The backlog has the field n, which the second pipeline no longer knows.

@@ -302,3 +302,31 @@ func TestAStopWritesTheLastResultsToPostgres(t *testing.T) {
 		t.Errorf("the table has %s rows", got[0])
 	}
 }
+
+func TestATopicOfADatabaseChangesOnlyWithoutABacklog(t *testing.T) {
+	b := newPostgresBench(t, postgrestest.Start(t).Create(t))
+	former := b.copies
+	writeTo := func(topic string) {
+		b.copies = topic
+		b.writeTo(b.db.URL())
+	}
+	b.fill()
+	b.db.Query("ALTER TABLE t ADD CONSTRAINT closed CHECK (n < 100)")
+	b.produce(10)
+	b.awaitCopies()
+	b.stop()
+	b.db.Query("ALTER TABLE t DROP CONSTRAINT closed")
+	writeTo(b.counts)
+	b.refusedWith("deliver:" + former)
+
+	// The shutdown delivers the results of the last checkpoint.
+	writeTo(former)
+	b.settings.Checkpoint.Interval, b.settings.Timeouts.Transaction = time.Minute, 5*time.Minute
+	b.start()
+	b.awaitRows(110)
+	b.stop()
+	writeTo(b.counts)
+	b.start()
+	b.running()
+	b.stop()
+}

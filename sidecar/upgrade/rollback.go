@@ -213,7 +213,7 @@ func (r *Rollback) preview(ctx context.Context) (err error) {
 	if err := r.previewMovedUpdates(ctx); err != nil {
 		return err
 	}
-	rewind, err := ops.CompareRollback(ctx, &j.Settings, r.saved, r.last)
+	rewind, err := ops.CompareRollback(ctx, &j.Settings, j.Catalog, r.saved, r.last)
 	if err != nil {
 		return err
 	}

@@ -108,7 +108,7 @@ func TestPlanAgainstAFileNeedsNoDeployment(t *testing.T) {
 		{exitFine, "The changed checkpoint.store", []string{"${UNSET_STORE}", "file:///absent"}},
 		{exitFine, "WARNING b: its added input starts at", []string{"sources:", second, "from: a", "from: [a, b]"}},
 		{exitDecide, "--drop-state=w@ID would", []string{"1h", "2h"}},
-		{exitDecide, "--drop-state=deliver:out@ID would", []string{"deliver:", "#"}},
+		{exitFine, "topic out loses its destination", []string{"deliver:", "#"}},
 		{exitDecide, "--accept-loss=b@ID would", []string{"  a: {", "  b: {", "from: a", "from: b"}},
 		{exitUsage, "UNSET_SIZE", []string{"1h", `"${UNSET_SIZE}"`}},
 		{exitUsage, "brokrs", []string{"brokers", "brokrs"}},

@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/internal/base/sleep"
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/deliver/backlog"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -44,10 +45,12 @@ func (g *Group) AwaitDurable(ctx context.Context, cluster *kafka.Cluster) error 
 
 // CompleteTables runs g, in place of Run, until each database has all committed results. Other
 // kinds of destinations are skipped. It is safe even if another process delivers to the same table,
-// because the cursors that the database stores fence one of the two writers.
+// because the cursors that the database stores fence one of the two writers. It notes the cursors
+// for package backlog, so g must have all partitions.
 func (g *Group) CompleteTables(ctx context.Context, cluster *kafka.Cluster) error {
 	g.readers = slices.DeleteFunc(g.readers, func(r *reader) bool { return topology.DestinationOf(r.sink).Table == nil })
 
+	noting := ctx
 	ctx, stop := context.WithCancel(ctx)
 	go func() {
 		// Run fails only if its callback does, and this one cannot.
@@ -56,5 +59,8 @@ func (g *Group) CompleteTables(ctx context.Context, cluster *kafka.Cluster) erro
 	err := g.AwaitDurable(ctx, cluster)
 	stop()
 	<-g.stopped
-	return err
+	if err != nil || len(g.readers) == 0 {
+		return err
+	}
+	return backlog.Note(noting, g.readers[0].catalog, delivered(g.resuming[0]))
 }

@@ -37,8 +37,9 @@ const (
 type Group struct {
 	readers []*reader
 	// bySubtask has the partitions whose cursors checkpoints store.
-	bySubtask map[int][]*partition
-	stopWait  time.Duration
+	// resuming has the others, whose cursors checkpoints only note; see package backlog.
+	bySubtask, resuming map[int][]*partition
+	stopWait            time.Duration
 	// acknowledged has an element after the service has acknowledged records.
 	acknowledged chan struct{}
 	// stop is closed by Stop, and stopped once no call is in flight any more.
@@ -77,7 +78,8 @@ func NewGroup(
 	subtasks int, local []int,
 ) *Group {
 	g := &Group{
-		bySubtask: map[int][]*partition{}, stopWait: min(maxStopWait, s.Timeouts.Shutdown/5),
+		bySubtask: map[int][]*partition{}, resuming: map[int][]*partition{},
+		stopWait:     min(maxStopWait, s.Timeouts.Shutdown/5),
 		acknowledged: make(chan struct{}, 1), stop: make(chan struct{}), stopped: make(chan struct{}),
 	}
 	// next is the subtask that delivers partition 0 of the next sink with cursors of its own. Each such
@@ -103,6 +105,8 @@ func NewGroup(
 			}
 			if p := r.add(c); r.acknowledged != nil {
 				g.bySubtask[owner] = append(g.bySubtask[owner], p)
+			} else {
+				g.resuming[owner] = append(g.resuming[owner], p)
 			}
 		}
 		if len(r.partitions) > 0 {
@@ -269,6 +273,21 @@ func (g *Group) Snapshot(ctx context.Context, n record.CheckpointID, subtask int
 	}
 	for _, p := range g.bySubtask[subtask] {
 		cursors = append(cursors, p.progress().cursor)
+	}
+	return append(cursors, delivered(g.resuming[subtask])...)
+}
+
+// delivered returns the cursors that destinations have reported. A destination still lacks a parked
+// record, which lies before its cursor, so the cursor of such a partition counts as 0.
+func delivered(partitions []*partition) (cursors []record.Position) {
+	for _, p := range partitions {
+		now := p.progress()
+		if now.parks {
+			now.cursor.Offset = 0
+		}
+		if now.cursor.Offset != unknownOffset {
+			cursors = append(cursors, now.cursor)
+		}
 	}
 	return cursors
 }

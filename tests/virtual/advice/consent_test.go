@@ -4,9 +4,12 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/weirstream/weir/tests/virtual/process"
 )
 
 // offered returns the last flag with a prefix that a text offers.
@@ -25,12 +28,14 @@ func (u *user) expireAnOrder() {
 func (u *user) crashAfter(flags, phrase string) {
 	p := u.start(runJob + " " + flags)
 	defer p.Kill()
-	u.await(func() error {
-		if !strings.Contains(p.Stderr.String(), phrase) {
-			return errors.New(p.Stderr.Tail())
-		}
-		return nil
-	})
+	u.await(func() error { return wantText(p, phrase) })
+}
+
+func wantText(p *process.Process, phrase string) error {
+	if !strings.Contains(p.Stdout.String()+p.Stderr.String(), phrase) {
+		return errors.New(p.Stdout.Tail() + p.Stderr.Tail())
+	}
+	return nil
 }
 
 func TestAConsentToAGapAcceptsNoLaterOne(t *testing.T) {
@@ -45,6 +50,7 @@ func TestAConsentToAGapAcceptsNoLaterOne(t *testing.T) {
 		noCommits := u.fail(kmsg.Produce, "shop-weir-ledger", kerr.NotEnoughReplicas)
 		u.crashAfter(flag, "skipping a gap")
 		noCommits.Remove()
+		time.Sleep(20 * time.Minute) // the transaction times out, so the next start cannot commit it
 		u.expireAnOrder()
 		u.job = u.start(runJob + " " + flag)
 		u.finish()
@@ -108,7 +114,7 @@ func TestAConsentToAnEditAcceptsItOnlyOnce(t *testing.T) {
 				u.job = u.start(back + " " + u.refused(back).offered(`--[a-z-]+=\w+@`))
 				u.awaitOwnCommit()
 				u.order("ann", 1)
-				u.awaitOutput("weir state dump job.sql", `"ann"`)
+				u.awaitOutput("weir state dump job.sql", "ann")
 				u.stop()
 				if again := u.refused(runJob + " " + flag).offered(c.flag); again == flag {
 					u.t.Errorf("the second edit has the flag %s too", flag)

@@ -59,7 +59,7 @@ func CompareSavepoint(
 	if err != nil {
 		return nil, err
 	}
-	c, err := compareSavepoint(ctx, &s, stored.Savepoint{Saved: saved}, saved.Cursors)
+	c, err := compareSavepoint(ctx, &s, stored.Savepoint{Saved: saved}, stored.CursorTransitions(&s, saved.Cursors))
 	// The store of a new job, which starts from the savepoint of another, may not exist yet.
 	if err != nil || saved.Job != s.Job {
 		return c, err
@@ -102,7 +102,13 @@ func compareUpgrade(
 		return nil, nil, err
 	}
 
-	c := compare(s, from, list, from.Cursors)
+	sinks := stored.SinkCheck{Settings: s, Catalog: catalog, Last: from.Manifest}
+	ofSinks, err := sinks.Edit(ctx, from.Cursors, list)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	c := compare(s, from, list, ofSinks)
 	c.Unmerged = unmergedAfter(s, from.Manifest, list)
 	if err := c.tryEntries(ctx, s, stored.CheckpointEntries(from, s, catalog), list); err != nil {
 		return nil, nil, err
@@ -168,7 +174,7 @@ func CompareCheckpoint(s *settings.Settings, m *checkpoint.Manifest) (*Compariso
 	if err != nil {
 		return nil, err
 	}
-	c := compare(s, from, list, m.Cursors)
+	c := compare(s, from, list, stored.CursorTransitions(s, m.Cursors))
 	c.refuse(stored.CheckAssumedWaiting(s, from, list))
 	return c, nil
 }
@@ -176,9 +182,15 @@ func CompareCheckpoint(s *settings.Settings, m *checkpoint.Manifest) (*Compariso
 // CompareRollback compares the pipeline with a savepoint that replaces last, the last committed
 // checkpoint.
 func CompareRollback(
-	ctx context.Context, s *settings.Settings, saved *checkpoint.Saved, last *checkpoint.Manifest,
+	ctx context.Context, s *settings.Settings, catalog *checkpoint.Catalog, saved *checkpoint.Saved,
+	last *checkpoint.Manifest,
 ) (*Comparison, error) {
-	c, err := compareSavepoint(ctx, s, stored.Savepoint{Saved: saved}, stored.MergeCursors(last.Cursors, saved.Cursors))
+	sinks := stored.SinkCheck{Settings: s, Catalog: catalog, Last: last}
+	ofSinks, err := sinks.Deliveries(ctx, stored.MergeCursors(last.Cursors, saved.Cursors))
+	if err != nil {
+		return nil, err
+	}
+	c, err := compareSavepoint(ctx, s, stored.Savepoint{Saved: saved}, ofSinks)
 	if err != nil {
 		return c, err
 	}
@@ -191,7 +203,7 @@ func CompareRollback(
 // compareSavepoint compares the pipeline with a savepoint, and always checks its in-flight records.
 // A running job can replace a checkpoint by one without such records, but a savepoint never changes.
 func compareSavepoint(
-	ctx context.Context, s *settings.Settings, from stored.Savepoint, cursors []record.Position,
+	ctx context.Context, s *settings.Settings, from stored.Savepoint, ofSinks []topology.Transition,
 ) (*Comparison, error) {
 	s = stored.Continuing(s, from)
 	list, err := stored.Transitions(s, from)
@@ -199,7 +211,7 @@ func compareSavepoint(
 		return nil, err
 	}
 
-	c := compare(s, from, list, cursors)
+	c := compare(s, from, list, ofSinks)
 	if err := c.tryEntries(ctx, s, stored.SavepointEntries(from), list); err != nil {
 		return c, err
 	}
@@ -235,21 +247,21 @@ func (c *Comparison) checkInFlight(
 // compare extends compareState by the checks of the sources: added inputs whose earlier records
 // would be late, and the source names in the stored positions.
 func compare(
-	s *settings.Settings, from stored.State, list []topology.Transition, cursors []record.Position,
+	s *settings.Settings, from stored.State, list, ofSinks []topology.Transition,
 ) *Comparison {
-	c := compareState(s, from, list, cursors)
+	c := compareState(s, from, list, ofSinks)
 	c.Changes = append(c.Changes, stored.LateHistory(s, from, list)...)
 	c.refuse(inputs.CheckStoredNames(s, stored.EditOf(s, from), from.Offsets()))
 	return c
 }
 
-// compareState compares the operators and the cursors of the sinks, but not the sources. It lists
+// compareState compares the operators and the sinks, but not the sources. It lists
 // the changes of each transition, with notes on older forms of keys and timestamps. It adds the
 // refusals that a start would give for lost state and for null values.
 func compareState(
-	s *settings.Settings, from stored.State, list []topology.Transition, cursors []record.Position,
+	s *settings.Settings, from stored.State, list, ofSinks []topology.Transition,
 ) *Comparison {
-	list = slices.Concat(list, stored.CursorTransitions(s, cursors))
+	list = slices.Concat(list, ofSinks)
 	c := &Comparison{Against: from.String(), Conversion: conversionOf(from), Names: topology.ComparedNames(s.Graph, list)}
 	for _, t := range list {
 		c.Changes = append(c.Changes, t.Changes...)

@@ -35,7 +35,9 @@ func ComparePipelines(before, now *topology.Graph, name string) (*Comparison, er
 	from := assumedCheckpoint{name, plan.Blueprint().Text(), inputs.AssumedPositions(before, now), empty}
 	var cursors []record.Position
 	for _, sink := range before.Delivering() {
-		cursors = append(cursors, record.Position{Source: sink.Name, Topic: sink.Topic})
+		if slices.ContainsFunc(now.Delivering(), func(is *topology.SinkNode) bool { return is.Topic == sink.Topic }) {
+			cursors = append(cursors, record.Position{Source: sink.Name, Topic: sink.Topic})
+		}
 	}
 	// Compare the state of each step, as the start of a job does.
 	s := &settings.Settings{Graph: now, Logger: slog.New(slog.DiscardHandler)}
@@ -43,7 +45,8 @@ func ComparePipelines(before, now *topology.Graph, name string) (*Comparison, er
 	if err != nil {
 		return nil, err
 	}
-	c := compareState(s, from, list, cursors)
+	rekeyed := stored.FormerKeys(stored.RekeyedTopics(topology.KeyForms(before), now, list))
+	c := compareState(s, from, list, append(stored.CursorTransitions(s, cursors), rekeyed...))
 	waiting := stored.CheckAssumedWaiting(s, from, list)
 	c.refuse(waiting)
 	// Add the effects on inputs and destinations.
@@ -52,11 +55,7 @@ func ComparePipelines(before, now *topology.Graph, name string) (*Comparison, er
 			"--against checkpoint shows the time"
 		c.Changes = append(c.Changes, late)
 	}
-	for _, topic := range stored.DestinationTopics(before) {
-		if !slices.Contains(stored.DestinationTopics(now), topic) {
-			c.Changes = append(c.Changes, stored.AbandonedTopic(topic))
-		}
-	}
+	c.Changes = append(c.Changes, stored.AbandonedTopics(before, now)...)
 	c.Changes = append(c.Changes, inputs.StartsOf(before).Ignored(now, from.positions)...)
 	c.refuse(inputs.CheckAssumedNames(s, from.positions))
 	// Tell the user what only a real checkpoint could confirm.

@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/state/repair"
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
 	"github.com/weirstream/weir/sidecar/internal/topics/seek"
+	"github.com/weirstream/weir/topology"
 )
 
 // The base is the stored state that an attempt continues from. This file decides which of the
@@ -27,6 +28,8 @@ type draft struct {
 	continuing *settings.Settings
 	// entries are those of the restored checkpoint or savepoint.
 	entries stored.Entries
+	// ofSinks has the transitions of the sinks; see stored.SinkCheck.
+	ofSinks []topology.Transition
 	// moves are the requests by which this attempt moves sources.
 	moves []seek.Request
 	// rebuilds is true if the attempt begins a rebuild. scope then says which rows of each output

@@ -223,10 +223,12 @@ func (b rebuilder) startOver(ctx context.Context, plan plannedRebuild) (*draft, 
 		})
 	}
 
-	// The rebuild replaces all state, but the cursors of deliveries continue. Removing a delivery is
+	// The rebuild replaces all state, but the cursors of deliveries continue. Abandoning a backlog is
 	// therefore still a loss that needs --drop-state.
-	s := b.load.settings
-	err := stored.CheckLoss(s, stored.Checkpoint{Manifest: b.last}, stored.CursorTransitions(s, b.last.Cursors))
+	deliveries, err := b.load.sinks(b.last).Deliveries(ctx, b.last.Cursors)
+	if err == nil {
+		err = stored.CheckLoss(b.load.settings, stored.Checkpoint{Manifest: b.last}, deliveries)
+	}
 	at := b.load.newDraft(plan.layout, base)
 	if tables := plan.Scope.StoredTables(); err == nil && len(tables) > 0 {
 		err = b.load.tables(ctx, at, storedTables{last: b.last, catalog: plan.catalog, sources: tables})

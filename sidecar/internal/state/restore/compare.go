@@ -57,7 +57,7 @@ func compareAfter(
 	case err != nil:
 		return nil, err
 	case saved != nil:
-		return ops.CompareRollback(ctx, &s, saved, last)
+		return ops.CompareRollback(ctx, &s, catalog, saved, last)
 	case orders.Rebuilds(): // weir rebuild has checked this pipeline
 		c := withoutChanges(last)
 		c.Rebuild = orders.Request.ID

@@ -16,13 +16,9 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
 )
 
-// A destination, such as a database or a directory of files, is fed from an output topic. A
-// checkpoint does not record which topics have a destination. So each attempt notes those topics in
-// the checkpoint store, and can then warn if an edit has dropped a destination, or if a new job
-// would deliver old records.
-
-// destinationNotes is the kind of the notes that name the topics with a destination.
-const destinationNotes = "destinations"
+// A destination, such as a database or a directory of files, is fed from an output topic. Each
+// attempt notes those topics in the checkpoint store, and warns if a new job would deliver old
+// records.
 
 // destinationNoter records in the checkpoint store which destinations the job has.
 type destinationNoter struct {
@@ -39,9 +35,8 @@ type destinationNoter struct {
 	hasInFlight bool
 }
 
-// note warns of each topic that has lost its destination since the last attempt, and notes the
-// current ones. A job without destinations does not read the notes at all, so note gives no warning
-// if an edit has removed the last destination.
+// note stores the topics that have a destination. A job without destinations leaves the notes as
+// they are.
 func (d destinationNoter) note(ctx context.Context) error {
 	now := stored.DestinationTopics(d.settings.Graph)
 	if len(now) == 0 {
@@ -49,7 +44,7 @@ func (d destinationNoter) note(ctx context.Context) error {
 	}
 	ctx, cancel := progress.WithTimeout(ctx, d.settings.Timeouts.Start, failure.ErrStartTimeout)
 	defer cancel()
-	notes := d.catalog.Notes(destinationNotes)
+	notes := d.catalog.Notes(stored.DestinationNotes)
 	before, err := notes.Texts(ctx)
 	for _, topic := range now {
 		if err != nil || slices.Contains(before, topic) {
@@ -61,7 +56,6 @@ func (d destinationNoter) note(ctx context.Context) error {
 	}
 	for _, topic := range before {
 		if err == nil && !slices.Contains(now, topic) {
-			d.status.Warn(stored.AbandonedTopic(topic).Reason)
 			err = notes.Remove(ctx, topic)
 		}
 	}

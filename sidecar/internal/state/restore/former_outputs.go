@@ -190,6 +190,9 @@ func (f formerFinder) inspect(ctx context.Context, o *formerOutput, origin *chec
 	if !o.isTable && origin.Job != f.settings.Job && f.settings.ExactlyOnce() {
 		return formerOutputError("the job " + origin.Job + " may append them too")
 	}
+	if stored.AbandonsRecords(f.settings, f.entries.State, f.last, o.was.Topic) {
+		return formerOutputError("its destination would not get them, so keep the sink until they are delivered")
+	}
 	return o.checkRights(ctx, f.kafka)
 }
 

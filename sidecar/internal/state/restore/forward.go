@@ -149,10 +149,10 @@ func (f forwarder) warnOfUnwritten(rows *topology.FormerRows, count int, reason 
 }
 
 // warnOfUndelivered reports rows that stay in their topic, because its destination has left the
-// pipeline too. Either a note in the checkpoint store (destinationNotes) or a restored cursor shows
+// pipeline too. Either a note in the checkpoint store or a restored cursor shows
 // that the topic has had a destination.
 func (f forwarder) warnOfUndelivered(ctx context.Context, topic string, count int) error {
-	hadDestination, err := f.catalog.Notes(destinationNotes).Texts(ctx)
+	hadDestination, err := f.catalog.Notes(stored.DestinationNotes).Texts(ctx)
 	inTopic := func(c record.Position) bool { return c.Topic == topic }
 	if slices.Contains(hadDestination, topic) || slices.ContainsFunc(f.cursors, inTopic) {
 		f.status.Warn(fmt.Sprintf("the former output %s gets its waiting records (%d), but its destination does not, "+

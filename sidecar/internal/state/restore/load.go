@@ -40,6 +40,8 @@ type loader struct {
 	seeks seek.History
 	// orders has the stored rebuild request, if there is one.
 	orders repair.Orders
+	// last is the checkpoint that the attempt follows, or nil.
+	last *checkpoint.Manifest
 	// writer is nil in a dry run.
 	writer *baseWriter
 }
@@ -48,6 +50,10 @@ func (l *loader) isDryRun() bool { return l.writer == nil }
 
 func (l *loader) newDraft(layout fitted, base Base) *draft {
 	return &draft{Point: Point{Layout: layout.Layout, Base: base, Seeks: l.seeks}, continuing: layout.continuing}
+}
+
+func (l *loader) sinks(last *checkpoint.Manifest) stored.SinkCheck {
+	return stored.SinkCheck{Settings: l.settings, Catalog: l.catalog, Last: last, IsFenced: l.txns != nil}
 }
 
 func (l *loader) mirrors(layout Layout) mirrorCheck {
@@ -84,6 +90,9 @@ func (l *loader) checkpoint(ctx context.Context, m *checkpoint.Manifest, manifes
 		return nil, &failure.LostCheckpointError{
 			Job: l.settings.Job, Checkpoint: m.Checkpoint, Location: manifest.Name, Cause: err,
 		}
+	}
+	if at.ofSinks, err = l.sinks(m).Edit(ctx, m.Cursors, at.Transitions); err != nil {
+		return nil, err
 	}
 	if err := l.checkLoss(at, from, at.Transitions); err != nil {
 		return nil, err
@@ -198,6 +207,14 @@ func (l *loader) savepoint(ctx context.Context, chosen chosenSavepoint) (*draft,
 	if chosen.byFlag || repair.Unsupported(l.settings) != "" { // no repair follows
 		at.continuing = at.refilling(at.continuing, s.Outputs)
 	}
+	if chosen.byFlag {
+		at.ofSinks, err = l.sinks(l.last).Edit(ctx, at.Base.Cursors, nil)
+	} else {
+		at.ofSinks, err = l.sinks(l.last).Deliveries(ctx, at.Base.Cursors)
+	}
+	if err != nil {
+		return nil, err
+	}
 	compare := stored.Transitions
 	if chosen.rebuilds {
 		compare = stored.RebuildTransitions
@@ -301,8 +318,7 @@ func (l *loader) checkLoss(at *draft, from stored.State, list []topology.Transit
 	if err := stored.CheckNulls(at.continuing, from, list); err != nil {
 		return err
 	}
-	return stored.CheckLoss(at.continuing, from,
-		slices.Concat(list, stored.CursorTransitions(l.settings, at.Base.Cursors)))
+	return stored.CheckLoss(at.continuing, from, slices.Concat(list, at.ofSinks))
 }
 
 // adoptPositions fits the sources of the plan to the restored positions. It notes in the draft

@@ -69,7 +69,7 @@ func TestInFlightRecordsTieASavepointToItsKeyGroups(t *testing.T) {
 
 func TestChecksOfASavepointCoverItsInFlightRecords(t *testing.T) {
 	for out, refused := range map[string]bool{"out": false, "other": true} {
-		c, err := ops.CompareRollback(t.Context(), copyJob(t, out), backlog(t), &checkpoint.Manifest{})
+		c, err := ops.CompareRollback(t.Context(), copyJob(t, out), nil, backlog(t), &checkpoint.Manifest{})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -98,6 +98,7 @@ func (p *phases) restoreBase(ctx context.Context) (err error) {
 		return err
 	}
 	p.at.Number, p.at.Run = p.recovered.number, p.recovered.run
+	p.at.Sinks = stored.SinksAfter(p.Settings.Graph, p.at.Written(), p.requests.last)
 	p.at.Era = stored.EraAfter(p.Settings, p.requests.last, p.at.Run)
 	p.at.Bound, p.at.EarlierRevisions = p.requests.bound, p.requests.orders.Earlier
 	return nil
@@ -106,7 +107,7 @@ func (p *phases) restoreBase(ctx context.Context) (err error) {
 func (p *phases) loader() *loader {
 	l := &loader{
 		settings: p.Settings, kafka: p.Kafka, catalog: p.Catalog, status: p.Status, txns: p.txns,
-		layout: p.layout, seeks: p.requests.seeks, orders: p.requests.orders,
+		layout: p.layout, seeks: p.requests.seeks, orders: p.requests.orders, last: p.requests.last,
 	}
 	if !p.dryRun {
 		l.writer = &baseWriter{
@@ -268,7 +269,7 @@ func (p *phases) trackRereadInput(ctx context.Context) (err error) {
 }
 
 // noteDestinations records in the checkpoint store which topics have a destination, such as a
-// database, and warns if an edit has dropped one.
+// database.
 func (p *phases) noteDestinations(ctx context.Context) error {
 	at := p.at
 	d := destinationNoter{

@@ -72,6 +72,8 @@ type Point struct {
 	// Era is that of the attempt's checkpoints.
 	Edit string
 	Era  checkpoint.Era
+	// Sinks is what those checkpoints begin with.
+	Sinks checkpoint.Sinks
 	// FormerOutputs is empty unless an edit has removed a topic while records were waiting for it.
 	FormerOutputs FormerOutputs
 	// FromSavepoint is true if Base has the state of the savepoint that the settings name. The

@@ -8,29 +8,42 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// DeliveryOf returns the name under which --drop-state gives up the undelivered records of a topic.
+// It is not a valid name for an operator.
+func DeliveryOf(topic string) string { return "deliver:" + topic }
+
 // CursorTransitions returns what happens to the delivery of each topic when the pipeline of s
 // continues from stored cursors. A sink with deliver reads its own topic and sends the records to a
 // service, and its cursors are the next offsets to send. Removing such a sink counts as a loss of
-// state. The transition is called deliver:TOPIC, which is not a valid name for an operator.
+// state. SinkCheck.Deliveries first looks whether any record waits.
 func CursorTransitions(s *settings.Settings, cursors []record.Position) (list []topology.Transition) {
 	seen := map[string]bool{}
-	add := func(topic string, fate topology.Fate, reason string) {
-		name := "deliver:" + topic
-		change := topology.Change{Operator: name, Fate: fate, Reason: reason, Loses: fate == topology.Dropped}
-		list, seen[topic] = append(list, topology.Transition{To: name, Changes: []topology.Change{change}}), true
-	}
 	for _, sink := range s.Graph.Delivering() {
+		seen[sink.Topic] = true
 		if slices.ContainsFunc(cursors, func(c record.Position) bool { return c.Topic == sink.Topic }) {
-			add(sink.Topic, topology.Kept, "delivery continues at the stored cursors")
+			list = append(list, delivery(sink.Topic, topology.Kept, "delivery continues at the stored cursors"))
 		} else {
-			add(sink.Topic, topology.New, "delivery starts at the end of the topic")
+			list = append(list, delivery(sink.Topic, topology.New, "delivery starts at the end of the topic"))
 		}
 	}
 	for _, c := range cursors {
 		if !seen[c.Topic] {
-			add(c.Topic, topology.Dropped,
-				"no sink delivers this topic any more, so records after the cursors would never be delivered")
+			list, seen[c.Topic] = append(list, lostDelivery(c.Topic)), true
 		}
 	}
 	return list
+}
+
+func delivery(topic string, fate topology.Fate, reason string) topology.Transition {
+	name := DeliveryOf(topic)
+	change := topology.Change{Operator: name, Fate: fate, Reason: reason, Loses: fate == topology.Dropped}
+	return topology.Transition{To: name, Changes: []topology.Change{change}}
+}
+
+// lostDelivery is the transition of a topic that loses its destination.
+func lostDelivery(topic string) topology.Transition {
+	t := delivery(topic, topology.Dropped, "the topic loses its destination, which may not have all of its records yet")
+	t.Remedy = "give the sink its former topic " + topic + " with the option topic; or first pause the input, " +
+		"run the previous pipeline until that sink has no lag, and stop it gracefully"
+	return t
 }

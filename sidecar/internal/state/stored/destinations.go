@@ -1,9 +1,12 @@
 package stored
 
-import "github.com/weirstream/weir/topology"
+import (
+	"slices"
 
-// DestinationTopics returns the topics whose destinations store their own cursors. A checkpoint has
-// no trace of these destinations.
+	"github.com/weirstream/weir/topology"
+)
+
+// DestinationTopics returns the topics whose destinations store their own cursors.
 func DestinationTopics(g *topology.Graph) (topics []string) {
 	for _, sink := range g.ReadingBack() {
 		if sink.Deliver == nil {
@@ -13,11 +16,22 @@ func DestinationTopics(g *topology.Graph) (topics []string) {
 	return topics
 }
 
-// AbandonedTopic returns the warning for a topic that is no longer among DestinationTopics.
-func AbandonedTopic(topic string) topology.Change {
-	return topology.Change{
-		Operator: "destination:" + topic, Fate: topology.Dropped, Warning: true,
-		Reason: "topic " + topic + " no longer has a destination, so any backlog in it will not be written; " +
-			"to write it, keep a sink with that topic and its destination until its lag is 0",
+// DestinationNotes is the kind of the notes in the checkpoint store that name those topics.
+const DestinationNotes = "destinations"
+
+// AbandonedTopics returns a warning for each topic that loses its destination in an edit. It is for a
+// comparison that cannot look at the topics.
+func AbandonedTopics(before, now *topology.Graph) (warnings []topology.Change) {
+	for _, sink := range before.ReadingBack() {
+		continues := func(is *topology.SinkNode) bool {
+			return is.Topic == sink.Topic && (is.Deliver == nil) == (sink.Deliver == nil)
+		}
+		if !slices.ContainsFunc(now.ReadingBack(), continues) {
+			warnings = append(warnings, topology.Change{
+				Operator: DeliveryOf(sink.Topic), Fate: topology.Dropped, Warning: true,
+				Reason: "topic " + sink.Topic + " loses its destination, so the start is refused unless that has all records",
+			})
+		}
 	}
+	return warnings
 }

@@ -31,6 +31,9 @@ type Change struct {
 	// Partial is true if Nulls is set because an added aggregate lacks the earlier records, which the
 	// stored aggregates include. Reason then tells the effect and the remedy.
 	Partial bool `json:"partial,omitempty"`
+	// Rekeys is true if the sink Operator gives its rows other keys, and nothing deletes the former
+	// ones from its topic.
+	Rekeys bool `json:"rekeys,omitempty"`
 	// Collateral is true if the operator loses its state only because of another operator. A table
 	// and all its readers start empty together, so one reader whose state does not fit can cost the
 	// others their state too.

@@ -89,6 +89,8 @@ func (p *planner) sink(k *blueprint.SinkBlueprint, stream string) error {
 	p.warnOfMovedRows(in)
 	if p.changesKey(in) && !in.inherits {
 		p.warn(in, "the key has changed, and the topic %s keeps the rows with the former keys; "+rebuildOrMove, k.Topic)
+		changes := p.list.To(in.table).Changes
+		changes[len(changes)-1].Rekeys = true
 	}
 	// An unfinished backfill still had former keys to delete, and the new scan cannot take them
 	// over.
