@@ -155,7 +155,11 @@ type Tally struct {
 	Foreign int64 `json:"foreign,omitempty"`
 	// Refused counts the corrections that the topic did not take.
 	Refused int64 `json:"refused,omitempty"`
-	// Denied is true if the job cannot read the topic. It then writes all rows of the replay.
+	// Withheld counts the deletes of the replay that a database did not get, because the topic could not
+	// show whether their rows are the job's. It is part of plan version 6.
+	Withheld int64 `json:"withheld,omitempty"`
+	// Denied is true if the job cannot read the topic. It then writes all results of the replay, except
+	// for the deletes that it withholds.
 	Denied bool `json:"denied,omitempty"`
 	// Thinned is true if Kafka has removed records that the job wrote. The repair cannot find a
 	// wrong key that has no record left in the topic.
@@ -173,6 +177,7 @@ func (t *Tally) Add(other Tally) {
 	t.Unknown += other.Unknown
 	t.Foreign += other.Foreign
 	t.Refused += other.Refused
+	t.Withheld += other.Withheld
 	t.Unread += other.Unread
 	t.Pending += other.Pending
 	t.Denied = t.Denied || other.Denied

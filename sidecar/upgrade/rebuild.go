@@ -166,6 +166,9 @@ func (j *Job) PlanRebuild(ctx context.Context, o RebuildOptions) (r *Rebuild, er
 	if err != nil {
 		return r, err
 	}
+	r.Risks = append(r.Risks, j.privilegeRisks(ctx, func(topic string) bool {
+		return slices.Contains(r.Upserts, topic)
+	})...)
 	return r, r.reuseHeadStart(ctx, orders.Request, last)
 }
 

@@ -25,7 +25,7 @@ func RiskKinds() []string {
 	return []string{
 		repair.LostHistory, repair.UnknownHistory, repair.EarlierStart, repair.Timing, repair.Calls, repair.Deliveries,
 		repair.OtherWriters, repair.Unfinished, repair.SharedTable, repair.Late, repair.Redriven, repair.LaterRepair,
-		repair.LostState,
+		repair.LostState, repair.ParkedDeletes,
 	}
 }
 

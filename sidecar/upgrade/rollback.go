@@ -207,6 +207,9 @@ func (r *Rollback) preview(ctx context.Context) (err error) {
 	}
 	r.previewCorrections(ctx)
 	r.previewCompaction(ctx)
+	r.Risks = append(r.Risks, j.privilegeRisks(ctx, func(topic string) bool {
+		return repair.Unsupported(&j.Settings) == "" && !slices.Contains(r.selection.Keep, topic)
+	})...)
 	if err := r.previewGrowth(ctx); err != nil {
 		return err
 	}

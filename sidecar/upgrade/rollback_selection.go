@@ -33,7 +33,7 @@ type RollbackOptions struct {
 
 // RollbackRiskKinds returns the values of Risk.Kind in a rollback.
 func RollbackRiskKinds() []string {
-	return []string{repair.Timing, repair.LaterRepair, repair.LostHistory}
+	return []string{repair.Timing, repair.LaterRepair, repair.LostHistory, repair.ParkedDeletes}
 }
 
 // repairJob returns the repair.Job for running the savepoint's pipeline after the last checkpoint.

@@ -3,6 +3,7 @@
 package cli
 
 import (
+	"regexp"
 	"slices"
 	"testing"
 
@@ -116,4 +117,28 @@ func TestTheDeletesOfARepairDoNotCascade(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestARepairPrintsTheGrantsThatItsDeletesNeed(t *testing.T) {
+	r := copyRig{stockRig: newStockRig(t, 1, "fail")}
+	db := mysqltest.Start(t, mysqltest.MariaDB)
+	r.db, r.url = db, "jdbc:"+db.URLFor("shop:HUSH")
+	r.kafka.CreateExactTopic("copied", 1)
+	own := db.Query("SELECT database()")[0]
+	db.Query("CREATE TABLE copied (id int PRIMARY KEY, price int); CREATE DATABASE other")
+	db.Query("CREATE TABLE other.notes (id int, FOREIGN KEY (id) REFERENCES " + own + ".copied (id) ON DELETE CASCADE)")
+	db.Query("CREATE USER shop@'127.0.0.1' IDENTIFIED BY 'HUSH'; GRANT ALL ON " + own + ".* TO shop@'127.0.0.1'")
+	good := r.copying("price > 0")
+	r.deploy(good)
+	r.deploy(r.copying("price > -10"))
+	r.set(1, 1, "x")
+	r.set(2, -1, "x")
+	r.awaitIDs("copied", "1", "2")
+
+	for _, command := range []string{"rollback", "rebuild"} {
+		refusal := r.says("v1", []string{command, good, "--yes", "--timeout=1ms"}, exitDecide, "--accept=parked-deletes")
+		db.Query(regexp.MustCompile(`GRANT\s[^@]*@\S*1.`).FindString(string(refusal)))
+	}
+	r.repair("rebuild", good)
+	r.awaitIDs("copied", "1")
 }

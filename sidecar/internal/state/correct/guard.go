@@ -16,14 +16,16 @@ import (
 //     and package sqlsink checks that in the transaction of the delete.
 
 // mayDelete reports whether the tombstone that the replay has computed for a key goes to a database.
+// If not, and the row may be wrong, it counts the key in p.Withheld or p.Foreign.
 func (p *partition) mayDelete(e *entry) bool {
 	switch {
-	case p.Denied:
+	case p.Denied, p.isUnseen(e) && p.Thinned:
+		p.Withheld++
 		return false
-	// The job had written the row by the savepoint. If the topic has all records since then, the job
-	// has never deleted it, so this tombstone repeats none.
+	// The topic has all records since the savepoint, and none of this key. So the job has a row only if
+	// it had written that by the savepoint, and the tombstone then repeats none.
 	case p.isUnseen(e):
-		return e.is(wasStored) && !p.Thinned
+		return e.is(wasStored)
 	case e.have == fingerprint{}:
 		return false
 	case e.is(foreign):

@@ -40,8 +40,8 @@ func TestWhichTombstonesADatabaseGets(t *testing.T) {
 		"missed delete":   {replay: only(row, tombstone), since: chunk{records: only(row)}, want: "guarded"},
 		"written delete":  {replay: only(row, tombstone), since: chunk{records: only(row, tombstone)}, want: "nothing"},
 		"foreign record":  {replay: only(tombstone), since: chunk{records: only(row), foreign: true}, want: "nothing"},
-		"unreadable":      {replay: only(tombstone), since: chunk{denied: true}, want: "nothing"},
-		"trimmed delete":  {replay: only(tombstone), since: trimmed, want: "nothing"},
+		"unreadable":      {replay: only(tombstone), since: chunk{denied: true}, want: "withheld"},
+		"trimmed delete":  {replay: only(tombstone), since: trimmed, want: "withheld"},
 		"trimmed row":     {replay: only(tombstone, row, tombstone), before: trimmed, want: "guarded"},
 		"never written":   {replay: only(row, tombstone), before: trimmed, want: "nothing"},
 		"no database":     {replay: only(row, tombstone), since: trimmed, hasNoDatabase: true, want: "tombstone"},
@@ -79,7 +79,11 @@ func TestWhichTombstonesADatabaseGets(t *testing.T) {
 			}
 			var out record.Batch
 			m.must(p.sweep(&out))
-			if got := kindOf(out.Records); got != c.want {
+			got := kindOf(out.Records)
+			if got == "nothing" && p.Withheld == 1 {
+				got = "withheld"
+			}
+			if got != c.want {
 				t.Errorf("got %s, want %s", got, c.want)
 			}
 		})

@@ -173,9 +173,12 @@ func (o Orders) Describe(r *checkpoint.Repair) string {
 // LeftKeys counts the keys that a correction was meant to put right, and had to leave as they were.
 // Those are the keys whose correction the topic has refused, and those whose right row is unknown.
 // The latter do not count if the replay lacked input (Partial), or if the job could not read the
-// topic (Denied).
+// topic (Denied). The deletes that the job has withheld for that reason do count.
 func LeftKeys(c *checkpoint.Correction) int64 {
-	if c.Partial || c.Denied { // the user has agreed to leave the unknown keys
+	if c.Denied {
+		return c.Refused + c.Withheld
+	}
+	if c.Partial { // the user has agreed to leave the unknown keys
 		return c.Refused
 	}
 	return c.Unknown + c.Refused
@@ -220,6 +223,8 @@ func Shortfalls(c *checkpoint.Correction) (reasons []string) {
 			"weir rebuild computes them again, and min.compaction.lag.ms protects the rows from later deployments", c.Unknown)
 	add(c.Foreign > 0,
 		"%d keys stay as they are, because another producer wrote them, or their partition or encoding differs", c.Foreign)
+	add(c.Withheld > 0, "%d deletes are not applied to the database, because the topic does not show whether their "+
+		"rows are the job's; weir verify --tables-only counts the rows that are left", c.Withheld)
 	add(c.Refused > 0, "%d keys stay as they are, because the topic has refused their corrections", c.Refused)
 	add(c.Thinned, "Kafka has removed records that the job wrote, so the repair cannot find a key that has no record left")
 	return reasons

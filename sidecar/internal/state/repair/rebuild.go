@@ -43,6 +43,8 @@ const (
 	LaterRepair = "later-repair"
 	// LostState means that the store lacks the last checkpoint, and that the job gives it up.
 	LostState = "lost-state"
+	// ParkedDeletes means that a database user lacks a privilege without which the repair deletes no row.
+	ParkedDeletes = "parked-deletes"
 )
 
 // Risk is a way in which a rebuild may do harm.

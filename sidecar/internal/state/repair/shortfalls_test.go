@@ -1,6 +1,7 @@
 package repair
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/weirstream/weir/checkpoint"
@@ -40,6 +41,17 @@ func TestARebuildWithAHorizonDoesNotReplaceAllRows(t *testing.T) {
 	for topic, want := range map[string]bool{"daily": false, "totals": true} {
 		if got := ReplacesAllRows(r, &checkpoint.Correction{Topic: topic, From: []int64{0}}); got != want {
 			t.Errorf("%s: got %t, want %t", topic, got, want)
+		}
+	}
+}
+
+func TestWithheldDeletesAreReported(t *testing.T) {
+	for denied, left := range map[bool]int64{true: 2, false: 0} {
+		c := new(checkpoint.Correction)
+		c.Add(checkpoint.Tally{Withheld: 2, Denied: denied})
+		reasons := Shortfalls(c)
+		if len(reasons) == 0 || !strings.HasPrefix(reasons[len(reasons)-1], "2 deletes") || LeftKeys(c) != left {
+			t.Errorf("got %q, and %d keys left", reasons, LeftKeys(c))
 		}
 	}
 }

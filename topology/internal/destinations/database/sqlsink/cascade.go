@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/weirstream/weir/internal/remote/destination/sqltable"
@@ -29,31 +30,72 @@ func lacksPrivilege(privilege string) error {
 		errCascade, privilege)
 }
 
-// deleteGuarded applies tombstones in one statement. The server counts all rows that the transaction
+// pgCascadesQuery counts the rows that the transaction has deleted in the table $1 and in the tables to
+// which its deletes cascade, and those that it has updated in the latter. Partitions and inheriting
+// tables count too. The result has no row if no delete can cascade.
+const pgCascadesQuery = `WITH RECURSIVE own(rel) AS (
+	SELECT $1::regclass::oid UNION SELECT inhrelid FROM pg_inherits JOIN own ON inhparent = rel
+), children(rel) AS (
+	SELECT conrelid FROM pg_constraint JOIN own ON confrelid = rel WHERE contype = 'f' AND confdeltype IN ('c', 'n', 'd')
+	UNION SELECT inhrelid FROM pg_inherits JOIN children ON inhparent = rel
+)
+SELECT current_setting('track_counts')::boolean, sum(pg_stat_get_xact_tuples_updated(rel)) +
+	(SELECT sum(pg_stat_get_xact_tuples_deleted(rel)) FROM (TABLE own UNION TABLE children) AS related)
+FROM children HAVING count(*) > 0`
+
+// cascadeCount is the result of pgCascadesQuery. isCounted is false if the server keeps no counts.
+type cascadeCount struct {
+	canCascade, isCounted bool
+	rows                  int64
+}
+
+func (c *pgSession) countCascades(ctx context.Context, t *table) (cascadeCount, error) {
+	found, err := c.query(ctx, pgCascadesQuery, t.name)
+	if err != nil || len(found) == 0 {
+		return cascadeCount{}, err
+	}
+	rows, err := strconv.ParseInt(found[0][1], 10, 64)
+	return cascadeCount{canCascade: true, isCounted: isTrue(found[0][0]), rows: rows}, err
+}
+
+// deleteGuarded applies tombstones in one statement. The server counts the rows that the transaction
 // changes, so the user needs no access to the other tables.
 func (c *pgSession) deleteGuarded(ctx context.Context, t *table, changes []change) error {
-	before, err := c.countWrites(ctx)
+	if err := c.lockDefinition(ctx, t); err != nil {
+		return err
+	}
+	before, err := c.countCascades(ctx, t)
 	if err != nil {
 		return err
 	}
 	sql, params := c.bind(t.deleteStatement(c.batch.removal(t)), changes)
 	result, err := c.pg.ExecParams(ctx, sql, params, nil, []int16{binaryFormat}, nil).Close()
-	if err != nil || result.RowsAffected() == 0 {
+	if err != nil || result.RowsAffected() == 0 || !before.canCascade {
 		return err
 	}
 
-	after, err := c.countWrites(ctx)
-	isAlone := after.isKnown && after.updated == before.updated && after.deleted-before.deleted <= result.RowsAffected()
-	if err != nil || isAlone {
-		return err
-	}
-	// Without a foreign key, the other rows are the work of a trigger. The delete has locked the
-	// table's definition, so no key can have been dropped since.
-	all, err := readConstraints(ctx, c, t)
-	if err == nil && len(all.children) > 0 {
+	after, err := c.countCascades(ctx, t)
+	if err == nil && (!after.isCounted || after.rows-before.rows > result.RowsAffected()) {
 		return errHasChildren
 	}
 	return err
+}
+
+// myRestrictingQuery lists the foreign keys to a table under which a delete changes no other row, by
+// their IDs in myConstraintQueries.
+const myRestrictingQuery = `SELECT concat(constraint_schema, '.', table_name, '.', constraint_name)
+FROM information_schema.referential_constraints
+WHERE unique_constraint_schema = $1 AND referenced_table_name = $2 AND delete_rule IN ('RESTRICT', 'NO ACTION')`
+
+// cascadingKeys returns the visible foreign keys through which a delete in t may change other rows.
+func (c *mySession) cascadingKeys(ctx context.Context, t *table) ([]foreignKey, error) {
+	all, err := readConstraints(ctx, c, t)
+	if err != nil || len(all.children) == 0 {
+		return nil, err
+	}
+	rows, err := c.about(ctx, t, myRestrictingQuery)
+	restricting := slices.Concat(rows...)
+	return slices.DeleteFunc(all.children, func(key foreignKey) bool { return slices.Contains(restricting, key.id) }), err
 }
 
 // deleteGuarded applies tombstones. MySQL does not report a cascade, so the session looks for the
@@ -66,14 +108,14 @@ func (c *mySession) deleteGuarded(ctx context.Context, t *table, changes []chang
 	}
 	if !c.privileges.seesChildren {
 		c.privileges.wereLacking = true
-		return lacksPrivilege("REFERENCES ON *.*")
+		return lacksPrivilege(myCatalogPrivilege)
 	}
 
-	all, err := readConstraints(ctx, c, t)
+	keys, err := c.cascadingKeys(ctx, t)
 	if err != nil {
 		return err
 	}
-	for _, key := range all.children {
+	for _, key := range keys {
 		if err := c.checkChildren(ctx, t, key, changes); err != nil {
 			return err
 		}
@@ -98,7 +140,7 @@ func (c *mySession) checkChildren(ctx context.Context, t *table, key foreignKey,
 	switch found, err := c.findsAny(ctx, t, children, changes); {
 	case classifyMySQL(err) == denied:
 		c.privileges.wereLacking = true
-		return lacksPrivilege("SELECT ON " + myDialect.quoteTable(key.other))
+		return lacksPrivilege(myReadPrivilege(key))
 	case err == nil && found:
 		return errHasChildren
 	default:
@@ -120,4 +162,57 @@ func (c *mySession) findsAny(ctx context.Context, t *table, s myStatement, chang
 		found = found || len(rows) > 0
 	}
 	return found, nil
+}
+
+// myCatalogPrivilege lets a user see all foreign keys.
+const myCatalogPrivilege = "REFERENCES ON *.*"
+
+// myReadPrivilege lets a user look for the rows of a foreign key.
+func myReadPrivilege(key foreignKey) string { return "SELECT ON " + myDialect.quoteTable(key.other) }
+
+// GrantForRepairs returns a statement that the guarded deletes need, or "" if the user lacks no
+// privilege for them. It changes nothing. PostgreSQL needs none, and is not asked.
+func (s *Sink) GrantForRepairs(ctx context.Context) (grant string, err error) {
+	if s.dialect != myDialect {
+		return "", nil
+	}
+	err = s.use(ctx, ctx, func(ctx context.Context, c *conn) error {
+		t, err := readTable(ctx, c, s.target)
+		if err != nil {
+			return err
+		}
+		privilege, err := c.session.(*mySession).missingPrivilege(ctx, t)
+		if err != nil || privilege == "" {
+			return err
+		}
+		user, err := c.query(ctx, "SELECT current_user")
+		if err == nil {
+			grant = "GRANT " + privilege + " TO " + myAccount(user[0][0])
+		}
+		return err
+	})
+	if errors.Is(err, errNoTable) { // it has no rows to delete
+		return "", nil
+	}
+	return grant, err
+}
+
+// missingPrivilege returns the first privilege that deleteGuarded would lack, or "".
+func (c *mySession) missingPrivilege(ctx context.Context, t *table) (string, error) {
+	if !c.privileges.seesChildren {
+		return myCatalogPrivilege, nil
+	}
+	keys, err := c.cascadingKeys(ctx, t)
+	if err != nil {
+		return "", err
+	}
+	for _, key := range keys {
+		switch _, err := c.query(ctx, "SELECT 1 FROM "+key.other.String()+" LIMIT 0"); {
+		case classifyMySQL(err) == denied:
+			return myReadPrivilege(key), nil
+		case err != nil:
+			return "", err
+		}
+	}
+	return "", nil
 }

@@ -108,3 +108,17 @@ func testGuardOfALimitedUser(t *testing.T, db anyDatabase) {
 	wantRows(t, db, "SELECT id FROM t ORDER BY id", "1", "2", "4")
 	wantRows(t, db, "SELECT * FROM notes", "1")
 }
+
+// A trigger keeps a count in another table, and no row refers to the deleted one.
+func testGuardAllowsTriggers(t *testing.T, db anyDatabase) {
+	l := openNoted(t, db, sqltable.Spec{})
+	db.Query("CREATE TABLE holds (id int, FOREIGN KEY (id) REFERENCES t (id)); CREATE TABLE deleted (n int)")
+	db.Query("INSERT INTO holds VALUES (4); INSERT INTO deleted VALUES (0)")
+	db.Query(db.either(`CREATE FUNCTION tally() RETURNS trigger LANGUAGE plpgsql
+		AS 'BEGIN UPDATE deleted SET n = n + 1; RETURN OLD; END';
+		CREATE TRIGGER tally AFTER DELETE ON t FOR EACH ROW EXECUTE FUNCTION tally()`,
+		"CREATE TRIGGER tally AFTER DELETE ON t FOR EACH ROW UPDATE deleted SET n = n + 1"))
+	l.repairs("1", "2", "3", "4").succeeds()
+	wantRows(t, db, "SELECT id FROM t ORDER BY id", "1", "2", "4")
+	wantRows(t, db, "SELECT n FROM deleted", "1")
+}

@@ -38,19 +38,20 @@ func TestComparisonsOnMySQL(t *testing.T) {
 
 func runComparisons(t *testing.T, create func(*testing.T) anyDatabase) {
 	for name, test := range map[string]func(*testing.T, anyDatabase){
-		"random":       testRandomDamage,
-		"stored_forms": testStoredFormsAreNoDifference,
-		"on_their_way": testRowsOnTheirWay,
-		"newer":        testRepairSparesNewerRows,
-		"refused":      testRepairOfRefusedRows,
-		"limits":       testLimitsOfAComparison,
-		"cascade":      testRepairDoesNotCascade,
-		"guard":        testGuardedDeletesWait,
-		"guard_tree":   testGuardedDeletesOfATree,
-		"guard_reject": testRedriveKeepsTheGuard,
-		"guard_user":   testGuardOfALimitedUser,
-		"columns":      testRepairSparesColumnsOfOtherPipelines,
-		"moved_keys":   testRepairAfterKeysHaveMoved,
+		"random":        testRandomDamage,
+		"stored_forms":  testStoredFormsAreNoDifference,
+		"on_their_way":  testRowsOnTheirWay,
+		"newer":         testRepairSparesNewerRows,
+		"refused":       testRepairOfRefusedRows,
+		"limits":        testLimitsOfAComparison,
+		"cascade":       testRepairDoesNotCascade,
+		"guard":         testGuardedDeletesWait,
+		"guard_tree":    testGuardedDeletesOfATree,
+		"guard_reject":  testRedriveKeepsTheGuard,
+		"guard_trigger": testGuardAllowsTriggers,
+		"guard_user":    testGuardOfALimitedUser,
+		"columns":       testRepairSparesColumnsOfOtherPipelines,
+		"moved_keys":    testRepairAfterKeysHaveMoved,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, create(t)) })
 	}

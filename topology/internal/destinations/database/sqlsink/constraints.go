@@ -21,6 +21,7 @@ type constraints struct {
 
 // foreignKey is a foreign key, as seen from one of its two tables.
 type foreignKey struct {
+	id           string
 	columns      []int
 	other        sqltable.Name
 	otherColumns []string
@@ -49,7 +50,7 @@ func readConstraints(ctx context.Context, c session, t *table) (*constraints, er
 // add adds the constraint that has the given rows, one for each column.
 func (all *constraints) add(t *table, rows [][]string) {
 	kind := rows[0][0]
-	key := foreignKey{other: sqltable.Name{Schema: rows[0][3], Table: rows[0][4]}}
+	key := foreignKey{id: rows[0][1], other: sqltable.Name{Schema: rows[0][3], Table: rows[0][4]}}
 	for _, r := range rows {
 		i := t.indexOf(r[2])
 		if i >= 0 {
