@@ -60,10 +60,12 @@ func (r *planner) findBypasses() map[string]bypass {
 	return found
 }
 
-// isRewritten reports whether a backfill writes all rows to a reader, so that it lacks none.
+// isRewritten reports whether a backfill replaces the rows of a topic, so that it lacks none. The
+// records that a stream has written there are no rows, and a backfill would repeat them.
 func (r *planner) isRewritten(reader streamReader) bool {
 	work := r.list.Backfill()
-	return reader.topic != "" && work != nil &&
+	isStream := func(name string) bool { return inspect.TableOf(r.before, name) == "" }
+	return reader.topic != "" && work != nil && !slices.ContainsFunc(reader.before, isStream) &&
 		slices.ContainsFunc(work.Sinks, func(k backfill.Sink) bool { return k.Name == reader.name })
 }
 
