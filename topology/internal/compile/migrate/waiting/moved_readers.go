@@ -64,7 +64,10 @@ func (r *planner) findBypasses() map[string]bypass {
 // records that a stream has written there are no rows, and a backfill would repeat them.
 func (r *planner) isRewritten(reader streamReader) bool {
 	work := r.list.Backfill()
-	isStream := func(name string) bool { return inspect.TableOf(r.before, name) == "" }
+	isStream := func(name string) bool {
+		table, _ := inspect.TablePath(r.before, name)
+		return table == ""
+	}
 	return reader.topic != "" && work != nil && !slices.ContainsFunc(reader.before, isStream) &&
 		slices.ContainsFunc(work.Sinks, func(k backfill.Sink) bool { return k.Name == reader.name })
 }
