@@ -60,7 +60,7 @@ func (a AWS) fetch(ctx context.Context) (*oauth2.Token, error) {
 		return token, nil
 	}
 
-	reason := err.Error()
+	reason := secret.HideAWSFiles(err.Error())
 	if process := (*processcreds.ProviderError)(nil); errors.As(err, &process) {
 		// The SDK's message quotes the output of the process, which may hold a secret.
 		reason = "the credential_process of the AWS profile failed or printed no valid credentials"

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 )
 
 // A user may give a secret itself where the path of its file is expected. No form tells a password
@@ -28,4 +29,15 @@ func HidePath(err error) error {
 		return fmt.Errorf("%w, expected the path of a file; the value is not shown, because it may be a secret", failed.Err)
 	}
 	return err
+}
+
+// HideAWSFiles returns a message of an AWS client without the values of the variables that should
+// name the file of a token, unless they do. Those clients quote the path in the text of their errors.
+func HideAWSFiles(message string) string {
+	for _, name := range []string{"AWS_WEB_IDENTITY_TOKEN_FILE", "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"} {
+		if value := os.Getenv(name); value != "" && !IsPath(value) {
+			message = strings.ReplaceAll(message, value, "$"+name)
+		}
+	}
+	return message
 }

@@ -78,7 +78,7 @@ func (c *providerChain) RetrieveWithCredContext(cc *credentials.CredContext) (cr
 		}
 		reason := p.empty
 		if err != nil {
-			reason = oneLine(err.Error())
+			reason = oneLine(secret.HideAWSFiles(err.Error()))
 		}
 		reasons = append(reasons, p.name+": "+reason)
 		// Half a key pair is a mistake. The next provider would hide it behind another identity.
