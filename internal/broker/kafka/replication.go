@@ -35,14 +35,9 @@ var errBrokersDown = errors.New("a broker is down, and the topic needs three rep
 //
 // Unless t has a replication factor, the topic gets SafeReplicas, or the brokers' default if that is
 // higher. It gets the default too if the cluster is smaller, or if it allows no choice, as some
-// managed services do. If the cluster lacks brokers only because they are down, CreateTopic waits.
+// managed services do. If the cluster lacks brokers only because they are down, the error is
+// one that MayPass, so the caller waits.
 func (c *Cluster) CreateTopic(ctx context.Context, t NewTopic) error {
-	return Repeat(ctx, "create topic "+t.Name,
-		func() error { return c.createReplicated(ctx, t) },
-		func(err error) bool { return errors.Is(err, errBrokersDown) })
-}
-
-func (c *Cluster) createReplicated(ctx context.Context, t NewTopic) error {
 	defaults := c.replicationDefaults(ctx)
 	if t.Replicas >= SafeReplicas {
 		return c.createSafe(ctx, t, defaults)
@@ -86,7 +81,7 @@ func (c *Cluster) createWithFewerBrokers(ctx context.Context, t NewTopic) error 
 		return fmt.Errorf("create topic %s: count the brokers: %w", t.Name, err)
 	}
 	if up < SafeReplicas && all >= SafeReplicas {
-		return errBrokersDown
+		return fmt.Errorf("create topic %s: %w", t.Name, errBrokersDown)
 	}
 
 	t.Replicas = brokersChoose

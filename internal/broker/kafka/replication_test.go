@@ -1,10 +1,8 @@
 package kafka
 
 import (
-	"context"
+	"errors"
 	"fmt"
-	"slices"
-	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -46,6 +44,7 @@ func TestTheReplicationOfANewTopic(t *testing.T) {
 		}
 	}
 	stated := func(n int16, _ string) bool { return n > 0 }
+	noFactor, policy := refuse(kerr.InvalidReplicationFactor, stated), refuse(kerr.PolicyViolation, stated)
 	for name, c := range map[string]struct {
 		brokers          int
 		defaults, inSync string
@@ -53,14 +52,16 @@ func TestTheReplicationOfANewTopic(t *testing.T) {
 		decide           func(int16, string) *kerr.Error
 		want             string
 	}{
-		"Kafka's defaults":     {brokers: 3, defaults: "1", want: "3/2"},
-		"a higher default":     {brokers: 5, defaults: "5", inSync: "3", want: "-1/"},
-		"a default of three":   {brokers: 3, defaults: "3", want: "-1/2"},
-		"a given factor":       {brokers: 3, defaults: "1", given: NewTopic{Replicas: 2}, want: "2/"},
-		"a given minimum":      {brokers: 3, defaults: "1", given: NewTopic{Settings: Settings{minInSync: "1"}}, want: "3/1"},
-		"one broker":           {brokers: 1, defaults: "1", decide: refuse(kerr.InvalidReplicationFactor, stated), want: "-1/"},
-		"no factor is allowed": {brokers: 3, defaults: "1", decide: refuse(kerr.InvalidReplicationFactor, stated), want: "-1/"},
-		"a policy on factors":  {brokers: 3, defaults: "1", decide: refuse(kerr.PolicyViolation, stated), want: "-1/"},
+		"Kafka's defaults":   {brokers: 3, defaults: "1", want: "3/2"},
+		"a higher default":   {brokers: 5, defaults: "5", inSync: "3", want: "-1/"},
+		"a default of three": {brokers: 3, defaults: "3", want: "-1/2"},
+		"a given factor":     {brokers: 3, defaults: "1", given: NewTopic{Replicas: 2}, want: "2/"},
+		"a given minimum": {
+			brokers: 3, defaults: "1", given: NewTopic{Settings: Settings{minInSync: "1"}}, want: "3/1",
+		},
+		"one broker":           {brokers: 1, defaults: "1", decide: noFactor, want: "-1/"},
+		"no factor is allowed": {brokers: 3, defaults: "1", decide: noFactor, want: "-1/"},
+		"a policy on factors":  {brokers: 3, defaults: "1", decide: policy, want: "-1/"},
 		"a policy on the minimum": {
 			brokers: 3, defaults: "1", want: "3/",
 			decide: refuse(kerr.PolicyViolation, func(_ int16, inSync string) bool { return inSync != "" }),
@@ -119,27 +120,9 @@ func TestANewTopicWaitsForABrokerThatIsDown(t *testing.T) {
 		return resp, nil, true
 	})
 
-	ctx, giveUp := context.WithCancel(t.Context())
-	defer giveUp()
-	tries := 0
-	asked := creating(fake, func(int16, string) *kerr.Error {
-		switch tries++; tries {
-		case 3:
-			return nil
-		case 5:
-			giveUp()
-		}
-		return kerr.InvalidReplicationFactor
-	})
-
-	err := cluster.CreateTopic(ctx, NewTopic{Name: "new"})
-	if err != nil || len(asked) != 3 {
-		t.Fatalf("after %d requests: %v", len(asked), err)
-	}
-	if got := []string{<-asked, <-asked, <-asked}; !slices.Equal(got, []string{"3/2", "3/2", "3/2"}) {
-		t.Errorf("the requests were %q", got)
-	}
-	if err := cluster.CreateTopic(ctx, NewTopic{Name: "next"}); err == nil || strings.Contains(<-asked, "-1") {
-		t.Errorf("without the broker: %v", err)
+	asked := creating(fake, func(int16, string) *kerr.Error { return kerr.InvalidReplicationFactor })
+	err := cluster.CreateTopic(t.Context(), NewTopic{Name: "new"})
+	if !errors.Is(err, errBrokersDown) || !MayPass(err) || len(asked) != 1 || <-asked != "3/2" {
+		t.Errorf("got %v, want a temporary error after one request for three replicas", err)
 	}
 }
