@@ -157,7 +157,9 @@ func TestALiteralMustNotNameAVariableThatIsSet(t *testing.T) {
 	if err := loadCondition("s = '${REGION}'"); !strings.Contains(fmt.Sprint(err), "write env('REGION')") {
 		t.Errorf("got %v", err)
 	}
-	for _, condition := range []string{"s = env('REGION')", "s = '$' || '{REGION}'", "s = '${no_such_variable}'"} {
+	for _, condition := range []string{
+		"s = env('REGION')", "s = '$' || '{REGION}'", "s = '${no_such_variable}'", "s = REPLACE(s, '${REGION}', 'eu')",
+	} {
 		if err := loadCondition(condition); err != nil {
 			t.Errorf("%s: %v", condition, err)
 		}

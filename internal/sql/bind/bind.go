@@ -55,6 +55,8 @@ type Binder struct {
 	// Digits decides whether timestamps keep their digits below a millisecond. It is nil outside a
 	// script, where a cast has the very type that it states.
 	Digits *syntax.Digits
+	// replacing counts the calls of REPLACE and REGEXP_REPLACE around the current expression.
+	replacing int
 }
 
 // Fail reports an error, and returns an invalid expression.
@@ -125,6 +127,10 @@ func (b *Binder) Bind(names Resolver, e *syntax.Expr) *expr.Expr {
 	case e.Kind == syntax.Call:
 		warnOfNullComparison(b, e)
 		warnOfGroupReference(b, e)
+		if fillsTemplate(e) {
+			b.replacing++
+			defer func() { b.replacing-- }()
+		}
 		if bound = b.shorthand(names, e); bound == nil {
 			bound = withTruncation(e, b.call(names, e))
 		}

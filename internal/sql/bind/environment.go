@@ -49,15 +49,20 @@ func (b *Binder) variable(e *syntax.Expr) *expr.Expr {
 	return expr.StringLiteral(value)
 }
 
+// fillsTemplate reports whether a call replaces parts of a text, so that ${NAME} in it may be a placeholder.
+func fillsTemplate(call *syntax.Expr) bool {
+	return call.Text == "REPLACE" || call.Text == "REGEXP_REPLACE"
+}
+
 // checkReference reports a literal that seems to refer to the environment. Literals expand no
-// variables, because plans and checkpoints would show their values. If the variable is set, the script
-// surely means its value, so that is an error. Otherwise the literal may be a template, as in
-// REPLACE(body, '${name}', name), and gets a warning. The message leaves out a default value.
+// variables, because plans and checkpoints would show their values. If the variable is set, that is an
+// error, except in a template such as REPLACE(body, '${name}', name). Any other such literal gets a
+// warning. The message leaves out a default value.
 func (b *Binder) checkReference(literal *syntax.Expr) {
 	for _, found := range variableReference.FindAllStringSubmatch(literal.Text, -1) {
 		report := b.Warnf
 		// Outside a script, the literal may be the value that env() has read.
-		if _, isSet := os.LookupEnv(found[1]); isSet && b.Digits != nil {
+		if _, isSet := os.LookupEnv(found[1]); isSet && b.Digits != nil && b.replacing == 0 {
 			report = b.Errorf
 		}
 		report(literal.Pos, "a query does not expand ${%s}, and uses these very characters; "+
