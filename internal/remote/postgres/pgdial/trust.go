@@ -23,8 +23,13 @@ import (
 type trust struct{ mode, authority string }
 
 func trustOf(url postgres.URL) trust {
+	// In the environment, these modes only repeat the default, and say nothing about this server.
+	general := os.Getenv("PGSSLMODE")
+	if general == "prefer" || general == "allow" {
+		general = ""
+	}
 	return trust{
-		mode:      cmp.Or(url.Parameter("sslmode"), os.Getenv("PGSSLMODE")),
+		mode:      cmp.Or(url.Parameter("sslmode"), general),
 		authority: cmp.Or(url.Parameter("sslrootcert"), os.Getenv("PGSSLROOTCERT")),
 	}
 }

@@ -43,6 +43,7 @@ func TestAPasswordInClearTextNeedsACheckedServerOrConsent(t *testing.T) {
 	}{
 		{host: "db.example"},
 		{host: "localhost,db.example"},
+		{host: "db.example", mode: "prefer"},
 		{host: "db.example", query: "sslrootcert=" + ca},
 		{host: "db.example", query: "sslmode=prefer&sslrootcert=" + ca},
 		{host: "localhost", query: "sslrootcert=" + ca},
