@@ -37,23 +37,22 @@ func (c *Config) resolveStore(dir string, isBounded bool) {
 func (c *Config) HasDefaultStore() bool { return c.storeDir != "" }
 
 // StoreOf returns the default store of a job, which need not be that of c. It requires HasDefaultStore.
+//
+// The job of c has the directory only if checkpoints are there. A start that is refused leaves other
+// files, and a job in Kafka may keep backups there. Of another job, c needs just the savepoints.
 func (c *Config) StoreOf(job string) string {
-	if hasCheckpoints(filepath.Join(c.storeDir, job)) {
+	dir := filepath.Join(c.storeDir, job)
+	entries, err := os.ReadDir(dir)
+	counts := func(e os.DirEntry) bool {
+		return strings.HasPrefix(e.Name(), "chk-") || job != c.Job && e.Name() == "savepoints"
+	}
+	// The directory of a job is closed to other users, who should learn just that.
+	_, missing := os.Stat(dir)
+	isClosed := err != nil && missing == nil
+	if isClosed || slices.ContainsFunc(entries, counts) {
 		return "file://" + c.storeDir
 	}
 	return storeTopicOf(job)
 }
 
 func storeTopicOf(job string) string { return "kafka://" + job + "-weir-checkpoints" }
-
-// hasCheckpoints reports whether the directory of a job has a checkpoint or a savepoint. Other files
-// do not count, because a start that is refused leaves those too.
-//
-// An unreadable directory has none. If that is wrong, the job finds a commit in its ledger, and
-// refuses to start with a new topic.
-func hasCheckpoints(dir string) bool {
-	entries, _ := os.ReadDir(dir)
-	return slices.ContainsFunc(entries, func(e os.DirEntry) bool {
-		return strings.HasPrefix(e.Name(), "chk-") || e.Name() == "savepoints"
-	})
-}

@@ -9,6 +9,7 @@ import (
 )
 
 func TestTheDefaultStore(t *testing.T) {
+	atLeastOnce := strings.Replace(small, "interval: 2s", "guarantee: at_least_once", 1)
 	for name, test := range map[string]struct {
 		settings, stored     string
 		bounded, inDirectory bool
@@ -16,9 +17,9 @@ func TestTheDefaultStore(t *testing.T) {
 		"a new job":                {},
 		"a refused start":          {stored: "attempts"},
 		"checkpoints":              {stored: "chk-0000000007-run", inDirectory: true},
-		"a savepoint":              {stored: "savepoints", inDirectory: true},
+		"a backup":                 {stored: "savepoints"},
 		"a bounded run":            {bounded: true, inDirectory: true},
-		"without transactions":     {settings: strings.Replace(small, "interval: 2s", "guarantee: at_least_once", 1), inDirectory: true},
+		"without transactions":     {settings: atLeastOnce, inDirectory: true},
 		"an ephemeral instance":    {settings: ephemeral("expect: 3"), stored: "chk-0000000007-run"},
 		"an ephemeral bounded run": {settings: ephemeral("expect: 3"), bounded: true},
 	} {

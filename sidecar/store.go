@@ -8,9 +8,11 @@ import (
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/base/private"
 	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/storeio"
 	"github.com/weirstream/weir/sidecar/internal/state/ops"
 	"github.com/weirstream/weir/sidecar/internal/state/restore"
+	"github.com/weirstream/weir/sidecar/internal/topics/preflight"
 )
 
 // CheckpointLocation returns the location that the setting checkpoint.store names. If that is a
@@ -45,9 +47,15 @@ func OpenStore(ctx context.Context, s Settings) (*checkpoint.Catalog, error) {
 // openStore creates it, unless the job has committed before and would refuse to start from an empty
 // store (restore.CheckNewStore).
 func (j *Job) openStore(ctx context.Context) (*checkpoint.Catalog, error) {
+	if err := j.checkDefaultStore(ctx); err != nil {
+		return nil, err
+	}
+
 	s := *j.settings
-	if s.Checkpoint.Store.IsDir() {
-		private.Restrict(filepath.Join(s.Checkpoint.Store.Dir, s.Job))
+	for _, store := range []*checkpoint.Location{&s.Checkpoint.Store, s.Savepoints.Store} {
+		if store != nil && store.IsDir() {
+			private.Restrict(filepath.Join(store.Dir, s.Job))
+		}
 	}
 	if s.Checkpoint.Store.Kafka != nil {
 		topic := *s.Checkpoint.Store.Kafka
@@ -57,6 +65,26 @@ func (j *Job) openStore(ctx context.Context) (*checkpoint.Catalog, error) {
 		s.Checkpoint.Store.Kafka = &topic
 	}
 	return storeio.Open(ctx, &s)
+}
+
+// checkDefaultStore refuses a run with the default directory if the job has committed with its
+// default topic. That happens if the job turns its transactions off, or if a bounded run has the name
+// of a live job. The run would find no checkpoint, and take itself for new or its store for lost.
+func (j *Job) checkDefaultStore(ctx context.Context) error {
+	s := j.settings
+	usual := s.Checkpoint.Store.Of(s.Job)
+	if !s.Checkpoint.Store.IsDir() || usual.Kafka == nil {
+		return nil
+	}
+
+	ctx, cancel := context.WithTimeoutCause(ctx, s.Timeouts.Start, failure.ErrStartTimeout)
+	defer cancel()
+	brokers, err := preflight.Connect(ctx, s, j.waitsFor)
+	if err != nil {
+		return err
+	}
+	defer brokers.Close()
+	return restore.CheckNothingIn(ctx, usual, s, brokers)
 }
 
 // shareKafkaHistory gives all Kafka clients of an instance one kafka.History, including the client

@@ -42,9 +42,15 @@ func TestANewJobKeepsItsCheckpointsInKafka(t *testing.T) {
 	runOnEmptyDisk()
 	must(r.job+"-weir-checkpoints checkpoints 8 3 exists", "topics", "create", file, "--dry-run")
 
-	// Without transactions, the default store is another one. The job must not take itself for new.
-	r.start("run", r.file("checkpoint: {", "checkpoint: {guarantee: at_least_once, "), "--state-dir", t.TempDir())
-	r.decides("has had checkpoints")
+	// These runs have another default store. They must not take the job for new, or its store for lost.
+	for guarantee, args := range map[string][]string{"exactly_once": {"--until", "end"}, "at_least_once": nil} {
+		edited := r.file("file://"+r.store, "", "checkpoint: {", "checkpoint: {guarantee: "+guarantee+", ")
+		r.start(append([]string{"run", edited, "--state-dir", t.TempDir()}, args...)...)
+		if status := r.ended(30 * time.Second); status != exitDecide ||
+			!strings.Contains(r.logged(), "has its checkpoints in kafka://"+r.job+"-weir-checkpoints") {
+			t.Fatalf("%s: status %d\n%s", guarantee, status, r.logged())
+		}
+	}
 	file = r.withoutStore()
 
 	// A successor finds the savepoint in the store of its predecessor.

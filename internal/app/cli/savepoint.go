@@ -297,7 +297,8 @@ func (s *savepointCommand) remove(ctx context.Context, name string) error {
 // outside the store, the savepoint is a copy, which nothing needs.
 func (s *savepointCommand) checkDelete(ctx context.Context, job, name, argument string) error {
 	if dir := strings.TrimPrefix(argument, "file://"); strings.HasPrefix(dir, "/") || strings.HasPrefix(dir, ".") {
-		if !sameDirectory(dir, filepath.Join(s.conf.Checkpoint.Dir(), job, "savepoints", name)) {
+		store := sidecar.CheckpointLocation(s.conf).Of(job)
+		if !sameDirectory(dir, filepath.Join(store.Dir, job, "savepoints", name)) {
 			return nil // it is a copy
 		}
 	}

@@ -46,7 +46,9 @@ func TestCommandsSettingsAndRoutesAreKept(t *testing.T) {
 	requireKept(t, namesFile, current)
 
 	// Otherwise the next recording would lack that metric.
-	t.Run("the probe sees every documented metric", func(t *testing.T) { current.requireMetrics(t, page(t, "metrics.md")) })
+	t.Run("the probe sees every documented metric", func(t *testing.T) {
+		current.requireMetrics(t, page(t, "metrics.md"))
+	})
 }
 
 // requireMetrics fails the test if s lacks a metric of a reference page.

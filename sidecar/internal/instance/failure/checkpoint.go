@@ -111,8 +111,23 @@ func (e *MissingStoreError) OperatorDecides() bool { return true }
 // LacksCheckpoint returns true; see package absence.
 func (e *MissingStoreError) LacksCheckpoint() bool { return true }
 
-// EmptyStoreError means that the checkpoint store has no files of a job that has committed
-// before. Without transactions, the job would otherwise start from scratch unnoticed.
+// StoreInKafkaError means that a job has its checkpoints in the default topic, while this run has
+// the default directory.
+type StoreInKafkaError struct{ Job, Store string }
+
+// Error names the remedies for both kinds of such runs.
+func (e *StoreInKafkaError) Error() string {
+	return fmt.Sprintf("job %s has its checkpoints in %s, which is not the default store with at_least_once or for a "+
+		"bounded run; to continue the job, set checkpoint.store to that; for a bounded run, choose another name with --job",
+		e.Job, e.Store)
+}
+
+// OperatorDecides reports that a restart cannot fix the error: an administrator must act.
+func (e *StoreInKafkaError) OperatorDecides() bool { return true }
+
+// EmptyStoreError means that the checkpoint store has no files of a job that has run on this
+// machine. With transactions, the ledger would reveal the loss. Without them, the job would
+// otherwise start from scratch unnoticed.
 type EmptyStoreError struct {
 	Job, Store string
 	// Consent is the result of Loss.
@@ -121,7 +136,7 @@ type EmptyStoreError struct {
 
 // Error names the remedies for a wrong or unmounted store, and for a lost one.
 func (e *EmptyStoreError) Error() string {
-	return fmt.Sprintf("checkpoint.store: %s has nothing of job %s, which has had checkpoints: "+
+	return fmt.Sprintf("checkpoint.store: %s has nothing of job %s, which has had checkpoints on this machine: "+
 		checkStore+". %s. Otherwise the job starts "+
 		"from scratch, with empty state", e.Store, e.Job, restoreBackup)
 }

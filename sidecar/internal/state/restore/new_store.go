@@ -2,7 +2,9 @@ package restore
 
 import (
 	"context"
+	"errors"
 
+	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
@@ -31,6 +33,25 @@ func CheckNewStore(ctx context.Context, s *settings.Settings, brokers *kafka.Clu
 		return &failure.EmptyStoreError{Job: s.Job, Store: store, Consent: lease.LossOfCheckpoints(s)}
 	}
 	return nil
+}
+
+// CheckNothingIn returns an error if the job has committed checkpoints, and the topic of usual exists.
+func CheckNothingIn(ctx context.Context, usual checkpoint.Location, s *settings.Settings, c *kafka.Cluster) error {
+	var last *txsink.Witness
+	err := kafka.Repeat(ctx, "look for checkpoints in "+usual.String(), func() error {
+		exists, err := c.Exists(ctx, usual.Kafka.Topic)
+		if exists {
+			last, err = lastWitness(ctx, s, c)
+		}
+		return err
+	}, kafka.MayPass)
+	switch {
+	case last != nil:
+		return &failure.StoreInKafkaError{Job: s.Job, Store: usual.String()}
+	case errors.Is(err, kafka.ErrTopicDenied): // so the job has not written there
+		return nil
+	}
+	return err
 }
 
 // lastWitness returns the last visible commit record of the job, or nil.

@@ -65,7 +65,7 @@ func (p *phases) checkCluster(ctx context.Context) (err error) {
 // the last committed checkpoint.
 func (p *phases) recoverLastCommit(ctx context.Context) (err error) {
 	r := recovery{
-		settings: p.Settings, kafka: p.Kafka, catalog: p.Catalog, lease: p.Lease, duplicates: p.Duplicates, txns: p.txns,
+		settings: p.Settings, catalog: p.Catalog, lease: p.Lease, duplicates: p.Duplicates, txns: p.txns,
 		topics: p.topics(), manifests: p.manifests(),
 		inDoubt: inDoubtTransactions{
 			settings: p.Settings, kafka: p.Kafka, catalog: p.Catalog, duplicates: p.Duplicates, txns: p.txns,

@@ -5,7 +5,6 @@ import (
 	"errors"
 
 	"github.com/weirstream/weir/checkpoint"
-	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
@@ -19,7 +18,6 @@ import (
 // taken without a transaction counts as committed without such a record.
 type recovery struct {
 	settings   *settings.Settings
-	kafka      *kafka.Cluster
 	catalog    *checkpoint.Catalog
 	lease      *statedir.Lease
 	duplicates *duplicate.Detector
@@ -124,33 +122,23 @@ func (r recovery) fromLedger(ctx context.Context) (recovered, error) {
 }
 
 // checkEmptyStore fails if a job without transactions has lost its checkpoints. It is called when
-// the store has no readable one. That is a loss if the store has damaged checkpoints, or if the job
-// has committed while the store has no trace of any attempt. A start from a savepoint skips the
-// check.
+// the store has no readable one. That is a loss if the store has damaged checkpoints, or if the
+// state directory remembers a commit while the store has no trace of any attempt. A start from a
+// savepoint skips the check.
 func (r recovery) checkEmptyStore(ctx context.Context) error {
 	s := r.settings
 	if s.Restore.Savepoint != "" {
 		return nil
 	}
-	if err := r.checkDamage(ctx); err != nil {
+	if err := r.checkDamage(ctx); err != nil || !r.lease.HasCommitted() {
 		return err
 	}
 
 	last, err := r.catalog.LastAttempt(ctx)
-	if err != nil || last > 0 || !r.hasCommitted(ctx) {
+	if err != nil || last > 0 {
 		return err
 	}
 	return &failure.EmptyStoreError{Job: s.Job, Store: s.Checkpoint.Store.String(), Consent: r.lease.LossOfCheckpoints(s)}
-}
-
-// hasCommitted reports whether the state directory or the ledger shows a commit of the job. The
-// ledger has one if the job has used transactions before. Its default store was then another one.
-func (r recovery) hasCommitted(ctx context.Context) bool {
-	if r.lease.HasCommitted() {
-		return true
-	}
-	last, _ := lastWitness(ctx, r.settings, r.kafka) // a job without transactions needs no access to the ledger
-	return last != nil
 }
 
 // checkDamage is for a job that has found no readable checkpoint. It fails if there are damaged

@@ -3,6 +3,7 @@ package released
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"os"
 	"strings"
 	"testing"
@@ -26,7 +27,8 @@ func TestTheTableEndsWithTheCurrentVersion(t *testing.T) {
 
 func TestEarlierVersionsBecomeVersion6(t *testing.T) {
 	want := bytes.ReplaceAll(golden(t, "plan-6.json"), []byte("\n"), nil)
-	for _, name := range []string{"plan-0.json", "plan-1.json", "plan-2.json", "plan-3.json", "plan-4.json", "plan-5.json"} {
+	for version := range 6 {
+		name := fmt.Sprintf("plan-%d.json", version)
 		if got, err := inCurrentVersion(golden(t, name)); err != nil || !bytes.Equal(got, want) {
 			t.Errorf("%s: got %s, %v\nwant %s", name, got, err, want)
 		}
