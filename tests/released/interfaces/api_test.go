@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// userPackage matches a row of the table of Go packages in versions.md, and captures its import path.
+// userPackage matches a row of the table in docs/reference/versions.md, and captures its import path.
 var userPackage = regexp.MustCompile("(?m)^\\| `(github.com/weirstream/weir[\\w/]*)` \\|")
 
 func TestTheGoPackagesForUsersAreKept(t *testing.T) {
