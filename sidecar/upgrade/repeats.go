@@ -32,8 +32,9 @@ type Input struct {
 	// added is true if the savepoint has no position in the partition.
 	added bool
 	// saved is that position. loss is the value of --accept-loss with which a job skips what is Gone.
-	saved record.Position
-	loss  string
+	// deletion replaces it if the topic no longer exists.
+	saved          record.Position
+	loss, deletion string
 }
 
 // Output is a topic that has results since the savepoint.
@@ -62,12 +63,13 @@ type Output struct {
 // current positions to the saved ones. A partition that the savepoint does not know is read from
 // offset 0. A position is left out if no source of g would resume from it.
 func inputsBetween(g *topology.Graph, saved, now []record.Position) []Input {
-	list := []Input{}
+	list, deletions := []Input{}, map[string]string{}
 	for _, p := range saved {
+		deletions[p.Source] = cmp.Or(deletions[p.Source], inputs.DeletionAt(p))
 		if inputs.Continues(g, p) {
 			list = append(list, Input{
 				Source: p.Source, Topic: p.Topic, Partition: p.Partition, From: p.Offset, To: max(p.Offset, reached(now, p)),
-				saved: p, loss: consumer.LossAt(p),
+				saved: p, loss: consumer.LossAt(p), deletion: deletions[p.Source],
 			})
 		}
 	}
@@ -114,16 +116,16 @@ func reached(now []record.Position, p record.Position) (offset int64) {
 func (j *Job) checkRetention(ctx context.Context, list []Input) error {
 	return j.withKafka(ctx, func(ctx context.Context, brokers *kafka.Cluster) error {
 		var all []kafka.TopicPartition
-		seen := map[string]bool{}
+		deleted := map[string]bool{}
 		for _, in := range list {
-			if seen[in.Topic] {
+			if _, seen := deleted[in.Topic]; seen {
 				continue
 			}
 			partitions, err := partitionsOf(ctx, brokers, in.Topic)
 			if err != nil {
 				return err
 			}
-			all, seen[in.Topic] = append(all, partitions...), true
+			all, deleted[in.Topic] = append(all, partitions...), len(partitions) == 0
 		}
 		logs, err := brokers.Extents(ctx, all)
 		for i := range list {
@@ -133,7 +135,9 @@ func (j *Job) checkRetention(ctx context.Context, list []Input) error {
 			// log ends before it, as after the topic was created again. An added partition has no
 			// saved offset.
 			in.Gone = !in.added && (!exists || log.First > in.From || log.End < in.From)
-			if t, err := brokers.Topic(ctx, in.Topic); err == nil && record.TopicID(t.ID).Replaces(in.saved.TopicID) {
+			if deleted[in.Topic] {
+				in.loss = in.deletion
+			} else if t, err := brokers.Topic(ctx, in.Topic); err == nil && record.TopicID(t.ID).Replaces(in.saved.TopicID) {
 				in.loss = consent.Replaced(in.Source, t.ID)
 			}
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/consumer"
 	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
@@ -257,6 +258,11 @@ func (r *Rollback) preview(ctx context.Context) (err error) {
 	return nil
 }
 
+// IsToEarlierRelease reports whether a release with an earlier plan version wrote the savepoint.
+func (r *Rollback) IsToEarlierRelease() bool {
+	return stored.IsOutdated(stored.Savepoint{Saved: r.saved})
+}
+
 // warningsOf returns the warnings among changes. The first recomputation becomes a warning too,
 // because the old binary may be unable to do one.
 func warningsOf(changes []topology.Change) []topology.Change {
@@ -274,7 +280,9 @@ func (j *Job) firstGone(list []Input) error {
 		saved = append(saved, in.saved)
 	}
 	for _, in := range list {
-		if in.Gone && !settings.AcceptsLoss(&j.Settings, in.loss) && !inputs.AcceptsGaps(&j.Settings, in.Source, saved) {
+		isGap := in.loss == consumer.LossAt(in.saved)
+		accepted := settings.AcceptsLoss(&j.Settings, in.loss) || isGap && inputs.AcceptsGaps(&j.Settings, in.Source, saved)
+		if in.Gone && !accepted {
 			return &goneError{in}
 		}
 	}

@@ -1,7 +1,9 @@
 package cli
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/spf13/pflag"
 
@@ -41,4 +43,15 @@ func warnOfBareConsents(s *sidecar.Settings) {
 			s.Logger.Warn("ignoring a consent that names no incident; a refusal prints it as NAME@ID", "value", value)
 		}
 	}
+}
+
+// withBareConsent adds to a refusal the form of its flag for the releases that know no IDs.
+func withBareConsent(refusal error) error {
+	flag, values, _ := strings.Cut(override("run", refusal), "=")
+	names := consent.Mentioned(strings.Split(values, ","))
+	if len(names) == 0 {
+		return refusal
+	}
+	return fmt.Errorf("%w; instances of the earlier release take %s=%s, without the ID",
+		refusal, flag, strings.Join(names, ","))
 }

@@ -212,3 +212,11 @@ func planned(t *testing.T, file, flag string) string {
 	_, out, _ := weir(t, "plan", file, "--against", "checkpoint", flag)
 	return consenttest.Flag(t, out, flag)
 }
+
+func TestAnEarlierReleaseIsToldItsFormOfAConsent(t *testing.T) {
+	err := withBareConsent(&sidecar.InFlightError{Edit: "5f0c21ab"})
+	if !strings.Contains(err.Error(), "release take --accept-loss=in_flight,") ||
+		override("run", err) != "--accept-loss=in_flight@5f0c21ab" {
+		t.Errorf("got %v with %s", err, override("run", err))
+	}
+}

@@ -77,7 +77,11 @@ func (c *rollbackCommand) run(ctx context.Context) (any, error) {
 		return r, err
 	}
 	if len(r.Refusals) > 0 {
-		return r, c.withRemedy(ctx, r, &refusedStartError{"savepoint " + r.Savepoint.Name, r.Refusals[0]})
+		refusal := r.Refusals[0]
+		if r.IsToEarlierRelease() {
+			refusal = withBareConsent(refusal)
+		}
+		return r, c.withRemedy(ctx, r, &refusedStartError{"savepoint " + r.Savepoint.Name, refusal})
 	}
 	if r.Stage == upgrade.Manual {
 		render.ManualRollback(c.text, r, commandLine(sameJob(c.cmd, c.file)))

@@ -18,8 +18,9 @@ import (
 // moving. So the incidents of a topic are numbered, and the ID in the flag stands for the number.
 //
 // A partition that starts with the flag for the first time notes that in the checkpoint store, with
-// its end offset. The flag then covers the records before that offset, also after a crash, and no
-// later ones. The next loss has the next number.
+// its cursor and its end offset. The flag then covers the records between them, also after a crash.
+// It covers nothing for a destination that was emptied or set back since. The next loss has the next
+// number.
 
 const (
 	// consentNotes is the kind of the notes in the checkpoint store.
@@ -36,6 +37,7 @@ type consentNote struct {
 	Partition   int32          `json:"partition"`
 	// Incident counts from 1.
 	Incident int   `json:"incident"`
+	Cursor   int64 `json:"cursor"`
 	End      int64 `json:"end"`
 }
 
@@ -43,7 +45,8 @@ type consentNote struct {
 type grant struct {
 	// The records before end may be lost.
 	end int64
-	// isNew is true if the partition has not started with this consent before.
+	// note is that of the consent, or zero. isNew is true until the partition has stored it.
+	note  consentNote
 	isNew bool
 	// next is the flag that would accept a further loss.
 	next string
@@ -71,10 +74,10 @@ func (r *reader) acceptsGap(err error) bool {
 	if gap.Wanted < gap.First {
 		return gap.First <= g.end
 	}
-	return gap.End <= g.end && (g.end > 0 || g.isNew)
+	return gap.End <= g.end && g.note.Incident > 0
 }
 
-// loadConsents gives each partition its grant, once per attempt.
+// loadConsents finds the consent of each partition, once per attempt. applyConsent then completes it.
 func (r *reader) loadConsents(ctx context.Context, cluster *kafka.Cluster) error {
 	if r.partitions[len(r.partitions)-1].grant.Load() != nil {
 		return nil
@@ -91,16 +94,54 @@ func (r *reader) loadConsents(ctx context.Context, cluster *kafka.Cluster) error
 		return err
 	}
 	for _, p := range r.partitions {
-		if p.grant.Load() != nil { // an earlier try has failed after this partition
-			continue
-		}
-		g, err := known.grant(ctx, cluster, p.number)
-		if err != nil {
-			return err
-		}
-		p.grant.Store(&g)
+		p.grant.Store(new(known.grant(p.number)))
 	}
 	return nil
+}
+
+// applyConsent fits the grant to the cursor at which the partition is about to continue. isEmpty is
+// true if the destination has no record of the partition.
+func (p *partition) applyConsent(ctx context.Context, cluster *kafka.Cluster, cursor int64, isEmpty bool) error {
+	g := p.granted()
+	if g.isNew {
+		g.note.Cursor, g.isNew = cursor, false
+		if err := p.reader.storeConsent(ctx, cluster, &g.note); err != nil {
+			return err
+		}
+	}
+	if cursor < g.note.Cursor || isEmpty && cursor != g.note.Cursor {
+		g.note = consentNote{}
+	}
+	g.end = g.note.End
+	p.grant.Store(&g)
+	return nil
+}
+
+// storeConsent gives n the end offset of its partition, and stores it.
+func (r *reader) storeConsent(ctx context.Context, cluster *kafka.Cluster, n *consentNote) error {
+	ctx, cancel := r.starting(ctx)
+	defer cancel()
+
+	at := kafka.TopicPartition{Topic: n.Topic, Partition: n.Partition}
+	ends, err := cluster.ListOffsets(ctx, []kafka.TopicPartition{at}, kafka.Latest, kafka.ReadUncommitted)
+	if err != nil {
+		return unreadable(err)
+	}
+	n.End = ends[at]
+	if r.catalog == nil {
+		return nil
+	}
+
+	// An earlier try may have stored the note, and lost the response.
+	notes := r.catalog.Notes(consentNotes)
+	key := fmt.Sprintf("%s %s %s %d %d", n.Destination, n.Topic, n.TopicID, n.Partition, n.Incident)
+	if stored, err := notes.Get(ctx, key); err != nil {
+		return err
+	} else if stored != "" {
+		return json.Unmarshal([]byte(stored), n)
+	}
+	text, _ := json.Marshal(n) // these types always marshal
+	return notes.Create(ctx, key, string(text))
 }
 
 // incidents has the consents that the partitions of a reader's topic have used.
@@ -146,43 +187,23 @@ func (in *incidents) value(incident int) string {
 	return consent.Value(r.sink.Topic, consent.ID("delivery", r.settings.Job, in.topicID, incident))
 }
 
-// grant returns the grant of a partition, and notes a consent that is new to it.
-func (in *incidents) grant(ctx context.Context, cluster *kafka.Cluster, partition int32) (g grant, err error) {
-	isGiven := func(incident int) bool { return settings.AcceptsLoss(in.reader.settings, in.value(incident)) }
-	used := in.latest[partition]
+// grant returns the grant of a partition, which covers no record yet.
+func (in *incidents) grant(partition int32) (g grant) {
+	r, used := in.reader, in.latest[partition]
+	isGiven := func(incident int) bool { return settings.AcceptsLoss(r.settings, in.value(incident)) }
 	// Other instances may have noted the open incident already, so it can be at or below accepted.
 	for incident := in.accepted + 1; incident > used.Incident; incident-- {
 		if isGiven(incident) {
-			g.isNew = true
-			if used, err = in.use(ctx, cluster, partition, incident); err != nil {
-				return grant{}, err
+			g.isNew, used = true, consentNote{
+				Version: consentNoteVersion, Destination: r.Key, TopicID: in.topicID, Topic: r.sink.Topic,
+				Partition: partition, Incident: incident,
 			}
 		}
 	}
 
 	if isGiven(used.Incident) {
-		g.end = used.End
+		g.note = used
 	}
 	g.next = "--accept-loss=" + in.value(max(in.accepted, used.Incident)+1)
-	return g, nil
-}
-
-// use notes that a partition starts with the consent to an incident.
-func (in *incidents) use(
-	ctx context.Context, cluster *kafka.Cluster, partition int32, incident int,
-) (consentNote, error) {
-	r := in.reader
-	at := kafka.TopicPartition{Topic: r.sink.Topic, Partition: partition}
-	ends, err := cluster.ListOffsets(ctx, []kafka.TopicPartition{at}, kafka.Latest, kafka.ReadUncommitted)
-	if err != nil {
-		return consentNote{}, unreadable(err)
-	}
-
-	n := consentNote{consentNoteVersion, r.Key, in.topicID, at.Topic, partition, incident, ends[at]}
-	if r.catalog == nil {
-		return n, nil
-	}
-	text, _ := json.Marshal(n) // these types always marshal
-	key := fmt.Sprintf("%s %s %d", r.Key, in.value(incident), partition)
-	return n, r.catalog.Notes(consentNotes).Create(ctx, key, string(text))
+	return g
 }

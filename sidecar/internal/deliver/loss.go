@@ -131,11 +131,8 @@ func (p *partition) resumeAt(cursor, first record.Position, end int64) {
 	before := p.progress().cursor
 	p.moveTo(cursor)
 
-	// An empty destination returns the position first as its cursor, with the leader epoch -1. A
-	// stored cursor can have the same offset if retention has caught up with it, but such a cursor
-	// has a real leader epoch.
 	switch {
-	case cursor.Offset == first.Offset && cursor.LeaderEpoch == first.LeaderEpoch:
+	case isEmpty(cursor, first):
 		p.beginFill(first.Offset, end)
 	// The cursor has gone back, so the destination was restored from a backup, which may be older
 	// than the fill.

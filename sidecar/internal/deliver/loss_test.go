@@ -331,13 +331,29 @@ func TestAConsentCoversOneGapOfADestination(t *testing.T) {
 	j.wantReport(appendingAt(5), "", flag, next)
 }
 
+func TestAConsentDoesNotCoverAnEmptiedOrOlderDestination(t *testing.T) {
+	t.Parallel()
+	f := topicWith(t, "a b c d e f", 0)
+	j := newLossJob(t, f)
+	const gap = "were deleted before they were delivered"
+	if err := f.DeleteRecords("out", 0, 3); err != nil {
+		t.Fatal(err)
+	}
+	flag := offered(t, j.wantReport(upsertingAt(2), gap))
+	j.wantReport(upsertingAt(2), "", flag)
+
+	j.wantReport(upsertingAt(1), gap, flag)
+	next := offered(t, j.wantReport(upsertingAt(0), "the table would lack the keys", flag))
+	j.wantReport(upsertingAt(0), "may lack records", flag, next)
+}
+
 func TestTheStoredFormOfAConsent(t *testing.T) {
 	golden, err := os.ReadFile("testdata/consent-1.json")
 	if err != nil {
 		t.Fatal(err)
 	}
 	var got consentNote
-	want := consentNote{1, "postgres", record.TopicID{1}, "out", 2, 3, 40}
+	want := consentNote{1, "postgres", record.TopicID{1}, "out", 2, 3, 7, 40}
 	if err := json.Unmarshal(golden, &got); err != nil || got != want {
 		t.Errorf("got %+v and %v", got, err)
 	}

@@ -31,7 +31,7 @@ func unknownCursors(sink *topology.SinkNode, partitions int) (cursors []record.P
 // at the beginning of the partition instead.
 func (r *reader) resume(ctx context.Context, cluster *kafka.Cluster) error {
 	if _, stores := r.partitions[0].writer.(destination.Resumer); !stores {
-		return nil
+		return r.applyConsents(ctx, cluster)
 	}
 	firsts, err := r.firstPositions(ctx, cluster)
 	if err != nil {
@@ -52,20 +52,41 @@ func (r *reader) resume(ctx context.Context, cluster *kafka.Cluster) error {
 			return err
 		case !first.TopicID.Replaces(cursor.TopicID):
 			cursor.TopicID = first.TopicID // the cursor may be from before the brokers reported IDs
-			p.resumeAt(cursor, first, ends[p.number])
 		case settings.AcceptsLoss(r.settings, consent.Replaced(first.Topic, first.TopicID)):
 			r.logger.Warn("discarding the stored offset of a recreated topic because of --accept-loss",
 				"topic", first.Topic, "partition", p.number)
-			p.resumeAt(first, first, ends[p.number])
+			cursor = first
 		default:
 			r.haltPartition(p.number,
 				fmt.Errorf("the topic was recreated: the stored offset %d belongs to topic ID %s, not %s; "+
 					"restart with --accept-loss=%s to write the new topic from its beginning, "+
 					"unless a job on another Kafka cluster writes to this destination",
 					cursor.Offset, cursor.TopicID, first.TopicID, consent.Replaced(first.Topic, first.TopicID)))
+			continue
+		}
+		if err := p.applyConsent(ctx, cluster, cursor.Offset, isEmpty(cursor, first)); err != nil {
+			return err
+		}
+		p.resumeAt(cursor, first, ends[p.number])
+	}
+	return nil
+}
+
+// applyConsents takes the place of resume for a service, whose cursors are in the checkpoint.
+func (r *reader) applyConsents(ctx context.Context, cluster *kafka.Cluster) error {
+	for _, p := range r.active() {
+		if err := p.applyConsent(ctx, cluster, p.progress().cursor.Offset, false); err != nil {
+			return err
 		}
 	}
 	return nil
+}
+
+// isEmpty reports whether the destination that has returned a cursor has no record of the partition.
+// It then returns the position first, with the leader epoch -1. A stored cursor can have the same
+// offset if retention has caught up with it, but such a cursor has a real leader epoch.
+func isEmpty(cursor, first record.Position) bool {
+	return cursor.Offset == first.Offset && cursor.LeaderEpoch == first.LeaderEpoch
 }
 
 // firstPositions returns the beginning of each partition. It also refreshes the end offsets from
