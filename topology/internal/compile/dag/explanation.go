@@ -59,7 +59,7 @@ type Note struct {
 func (n Note) String() string {
 	text := n.Rule + ": " + n.Node + " " + n.Did
 	if n.RulesOut != "" {
-		text += "; " + n.RulesOut + " then needs --drop-state=" + n.Node
+		text += "; " + n.RulesOut + " then needs --drop-state for " + n.Node
 	}
 	return text
 }
