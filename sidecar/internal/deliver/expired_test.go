@@ -39,7 +39,8 @@ func TestALossNoteWithTheTimeOfItsCursor(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := lossNote{lossNoteVersion, "postgres", "out", 2, history{CaughtUp: time.Date(2026, 1, 31, 8, 0, 0, 0, time.UTC)}}
+	caughtUp := time.Date(2026, 1, 31, 8, 0, 0, 0, time.UTC)
+	want := lossNote{lossNoteVersion, "postgres", "out", 2, history{CaughtUp: caughtUp}}
 	var got lossNote
 	if err := json.Unmarshal(golden, &got); err != nil || got != want {
 		t.Errorf("read %+v: %v", got, err)

@@ -77,7 +77,8 @@ func TestAnExactPercentileSeldomGrows(t *testing.T) {
 	acc := bytes.Clone(a.Empty())
 	for i := range 100_000 {
 		size := len(acc)
-		if acc = addFloat(a, acc, float64(i)); len(acc) != size && i > maxTallies {
+		acc = addFloat(a, acc, float64(i))
+		if len(acc) != size && i > maxTallies {
 			copied += size
 		}
 	}
