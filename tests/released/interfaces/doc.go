@@ -22,7 +22,7 @@
 //
 // A finding names something that the working tree has lost or changed. A hidden flag or command
 // counts as removed, and additions pass. Undo the change, unless users gain from it. If they do,
-// write its step into docs/change/upgrade-notes.md, and replace the recording in the same commit:
+// write its step into CHANGELOG.md, and replace the recording in the same commit:
 //
 //	make record-interfaces
 //
