@@ -202,7 +202,8 @@ func (f *follower) publish(ctx context.Context, cut commits.Cut) (err error) {
 	f.keeper.cut = cut
 	f.view.set(State{Version: &Version{
 		Cut: cut, Rows: r.index.Snapshot(), Incomplete: r.incomplete(cut, f.Revisions, *f.retention.Load()),
-		log: r.log, Mark: r.markAt(cut.Position()), header: r.header(cut.Checkpoint), Undecoded: r.undecoded.clone(),
+		log: r.log, Mark: r.markAt(cut.Position()), header: r.header(cut.Checkpoint),
+		Undecoded: r.undecoded.publish(r.topic.Name),
 	}})
 	r.index.PurgeIfDue()
 	f.retry.Reset()

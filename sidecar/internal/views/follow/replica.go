@@ -65,7 +65,7 @@ type replica struct {
 	// firstMalformed is the place of the first. undecoded has the keys of the other malformed records.
 	malformed      int64
 	firstMalformed string
-	undecoded      Undecoded
+	undecoded      undecodedKeys
 	// record is scratch memory.
 	record record.Record
 }
@@ -170,9 +170,9 @@ func (r *replica) decodeAll(ctx context.Context, records []*scan.Record) ([]inde
 	for i, fetched := range records {
 		r.index.Pace() // lets waiting readers of the view run
 		change, err := r.decode(decoding, fetched)
-		malformedAt := ""
-		if errors.Is(err, viewdef.ErrMalformed) {
-			malformedAt = r.noteMalformed(fetched, change, err)
+		at, isMalformed := place{fetched.Partition, fetched.Offset}, errors.Is(err, viewdef.ErrMalformed)
+		if isMalformed {
+			r.noteMalformed(at, change, err)
 			// The key's row is deleted. Compaction will remove its former record, so a replica that
 			// loads later would not have that row either.
 			change.Row = nil
@@ -184,7 +184,11 @@ func (r *replica) decodeAll(ctx context.Context, records []*scan.Record) ([]inde
 		if change.Key != nil {
 			start := len(keys)
 			keys = r.view.Schema.AppendKey(keys, change.Key)
-			r.undecoded.note(keys[start:], malformedAt)
+			if isMalformed {
+				r.undecoded.add(keys[start:], at)
+			} else {
+				r.undecoded.remove(keys[start:])
+			}
 			row := r.admit(change.Row, fetched.Timestamp)
 			writes = append(writes, index.Write{Key: keys[start:], Row: row})
 		}
@@ -228,17 +232,15 @@ func (r *replica) decode(ctx context.Context, fetched *scan.Record) (viewdef.Cha
 	return r.decoder.Decode(ctx, &r.record)
 }
 
-// noteMalformed returns the place of a record that cannot be decoded, and counts it if it has no key.
+// noteMalformed logs the first record that cannot be decoded, and counts those without a key.
 // Only the log gets the cause, which may quote the record.
-func (r *replica) noteMalformed(fetched *scan.Record, change viewdef.Change, cause error) (place string) {
-	place = fmt.Sprintf("%s/%d/%d", r.topic.Name, fetched.Partition, fetched.Offset)
+func (r *replica) noteMalformed(at place, change viewdef.Change, cause error) {
 	if !r.hasMalformed() {
-		r.logger.Warn("a view cannot decode a record of its topic", "record", place, "error", cause)
+		r.logger.Warn("a view cannot decode a record of its topic", "record", at.in(r.topic.Name), "error", cause)
 	}
 	if change.Key == nil {
-		r.malformed, r.firstMalformed = r.malformed+1, cmp.Or(r.firstMalformed, place)
+		r.malformed, r.firstMalformed = r.malformed+1, cmp.Or(r.firstMalformed, at.in(r.topic.Name))
 	}
-	return place
 }
 
 func (r *replica) hasMalformed() bool { return r.malformed > 0 || !r.undecoded.isEmpty() }
@@ -267,7 +269,7 @@ func (r *replica) incomplete(cut commits.Cut, revisions []string, kept topicRete
 		reasons = append(reasons, fmt.Sprintf("records whose keys cannot be decoded are skipped (%d, the first at %s)",
 			r.malformed, r.firstMalformed))
 	}
-	if err := r.undecoded.CheckAll(); err != nil {
+	if err := r.undecoded.publish(r.topic.Name).CheckAll(); err != nil {
 		reasons = append(reasons, err.Error())
 	}
 	if !slices.Contains(revisions, cut.Written.Revision) {

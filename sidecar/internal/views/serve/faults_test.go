@@ -173,6 +173,31 @@ func TestARowThatCannotBeDecodedIsNotServedAsMissing(t *testing.T) {
 	}
 }
 
+func TestAViewRecoversWhenManyKeysAreCorrected(t *testing.T) {
+	j := newJob(t)
+	var malformed []kafkatest.Record
+	var corrected []row
+	for i := range 3000 {
+		r := row{ID: fmt.Sprint("k", i), N: 1}
+		broken := r.record()
+		broken.Value = []byte("{")
+		malformed, corrected = append(malformed, broken), append(corrected, r)
+	}
+	j.kafka.Produce(j.topic, malformed...)
+	in := j.instance()
+	in.known.Store(j.commit(corrected[:2999]...))
+	in.expect("/v/k0?timeout=1m&min_checkpoint=1", 200, `"n":1`)
+	in.expect("/v/k2999", 503, "the row of its key is unknown")
+
+	m := j.commit(corrected[2999])
+	for _, reader := range []*instance{in, j.instance()} {
+		if got := reader.reach(m); got.Incomplete != "" {
+			t.Errorf("the view stays incomplete: %s", got.Incomplete)
+		}
+		reader.expect("/v/k2999", 200, `"n":1`)
+	}
+}
+
 func TestARecreatedTopicReplacesTheRows(t *testing.T) {
 	j := newJob(t)
 	in := j.instance()
