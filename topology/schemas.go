@@ -120,3 +120,14 @@ func OpenTimeUnits(g *Graph) map[string][]string {
 	}
 	return open
 }
+
+// CoarseKeySchemas lists the sinks that cut timestamps, and whose keys may have one with more digits
+// than their schema keeps. Such a key is a record error.
+func CoarseKeySchemas(g *Graph) (sinks []string) {
+	for _, s := range g.inner().SinksBySubject() {
+		if s.Encoding.KeyMayHaveExcessDigits() {
+			sinks = dag.AppendNew(sinks, s.Name)
+		}
+	}
+	return sinks
+}

@@ -90,6 +90,7 @@ func (j *Job) PlanUpgrade(ctx context.Context, version string) (u *Upgrade, err 
 		return nil, silent
 	}
 	u.checkDroppedDeletes(all[0].Revision)
+	u.warnOfKeyDigits()
 	if err := u.checkTimeUnits(ctx); err != nil {
 		return nil, err
 	}

@@ -1,6 +1,10 @@
 package schemas
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/weirstream/weir/topology"
+)
 
 func TestTheDigitsOfAKeyAreNeverCut(t *testing.T) {
 	const millis = `{"type":"record","name":"K","fields":[
@@ -20,4 +24,22 @@ func TestTheDigitsOfAKeyAreNeverCut(t *testing.T) {
 	j.want("out", "\x02 "+`{"n":1}`)
 
 	startScript(t, "job.sql", script("TIMESTAMP(3)")).run(rows...).want("out", "\x02 "+`{"n":1}`, "\x02 "+`{"n":2}`)
+}
+
+func TestADerivedKeySchemaIsCoarseOnlyIfItsSubjectIs(t *testing.T) {
+	r := newRig(t)
+	// The first script registers the subject, with milliseconds.
+	for _, c := range []struct {
+		key  string
+		want int
+	}{{"TIMESTAMP(3)", 0}, {"TIMESTAMP(6)", 1}} {
+		g, err := loadScript(t, "job.sql", table("in", "(ts TIMESTAMP(6), n BIGINT)", "'format' = 'json'")+
+			table("out", "(ts "+c.key+" PRIMARY KEY NOT ENFORCED, n BIGINT)", "'format' = 'json', "+
+				"'key.format' = 'avro-confluent', 'key.avro-confluent.url' = '"+r.registry.URL()+"'")+
+			"INSERT INTO `out` SELECT * FROM `in`;")
+		must(t, err)
+		if got := topology.CoarseKeySchemas(g); len(got) != c.want {
+			t.Errorf("%s: got the sinks %q, want %d", c.key, got, c.want)
+		}
+	}
 }

@@ -124,6 +124,8 @@ type part struct {
 	writer *serde.Writer
 	// known is the type of the stream.
 	known *schema.Type
+	// declared is known with the types of the table's columns, or with those of schema.fields.
+	declared *schema.Type
 	// static is the type that the compiler has inferred from the expressions. Unlike known, it has
 	// the precisions of computed decimals. Only a derived Avro schema uses them. The schemas of the
 	// other formats have always been derived without them, and must stay the same.
@@ -204,6 +206,7 @@ func (p *part) load(r *schemas.Resolver, name string, t *schema.Type) {
 	// The columns of a table are more exact than the stream, whose times and bytes are text.
 	columns := p.options.View.Columns
 	t, ok := p.withFields(r, cmp.Or(columns, t))
+	p.declared = t
 	switch {
 	// r is not active if the pipeline is compiled without loading schemas, or after an error.
 	case !ok || !r.Active():
@@ -373,6 +376,11 @@ func (s *Sink) KeepBranches(r *schemas.Resolver, values serde.Inputs) *serde.Wri
 	}
 	r.Report(s.value.Section, s.value.writer.KeepBranches(values))
 	return s.value.writer
+}
+
+// CopiesUnionsOf reports whether the values have an Avro union whose branch the named source passes on.
+func (s *Sink) CopiesUnionsOf(source string) bool {
+	return s.value.writer != nil && s.value.writer.CopiesUnionsOf(source)
 }
 
 // LeftOut returns the name of a field that records had and that was not written, or "". Any
