@@ -269,3 +269,71 @@ func TestARowOfATableMayChangeOnlyItsBranch(t *testing.T) {
 			wantValues("out", out("02 00 0261"), out("02 02 0261"))
 	}
 }
+
+// unionTables declares the tables in and out, with the union e, and ids, which lacks it.
+func (r *rig) unionTables(e string) string {
+	const key = "(k STRING PRIMARY KEY NOT ENFORCED, id BIGINT"
+	columns := key + ", e " + e + ")"
+	all := r.avroTable("in", columns, 1) + r.avroTable("out", columns, 1) + table("ids", key+")", "'format' = 'json'")
+	return strings.ReplaceAll(all, "'format'", "'key.format' = 'raw', 'value.fields-include' = 'EXCEPT_KEY', 'format'")
+}
+
+func TestStoredRowsAreNotWrittenWithoutTheirBranches(t *testing.T) {
+	for _, c := range []struct{ e, column, value string }{
+		{`["string","long"]`, "STRING", "02 02 54"},
+		{`[` + closed + `,` + reopened + `]`, "ROW<ticket STRING>", "02 02 0261"},
+	} {
+		r := newRig(t)
+		_, in := r.framed("in-value", withField(c.e))
+		_, out := r.framed("out-value", withField(c.e))
+		const copyIDs, copyAll = "INSERT INTO ids SELECT k, id FROM `in`;", "INSERT INTO `out` SELECT * FROM `in`;"
+		// The filter makes the table store e.
+		before := r.unionTables(c.column) + "INSERT INTO ids SELECT k, id FROM `in` WHERE e IS NOT NULL;"
+		row := keyed("a", string(in(c.value)))
+
+		j := startScript(t, "job.sql", before).run(row)
+		wantStart(t, j, before+copyAll, "lack the branches of their Avro unions")
+
+		// With consent, the topic gets only later changes.
+		j = startScript(t, "job.sql", before).run(row)
+		o := j.Options()
+		g, err := loadScript(t, "job.sql", before+copyAll)
+		must(t, err)
+		o.Graph, o.DropState = g, true
+		must(t, j.Restart(o))
+		j.run().wantValues("out")
+		j.run(keyed("b", string(in(c.value)))).wantValues("out", out(c.value))
+
+		// A job that reads the topic again has the branch. Its table may fill a sink without the union.
+		after := r.unionTables(c.column) + copyAll
+		j = startScript(t, "job.sql", after).run(row)
+		wantStart(t, j, after+copyIDs, "")
+		j.wantValues("out", out(c.value))
+		j.want("ids", `a {"id":1}`)
+	}
+}
+
+func TestOnlyTheCopyOfAUnionGetsUnchangedRows(t *testing.T) {
+	r := newRig(t)
+	twins := withField(`[` + closed + `,` + reopened + `]`)
+	_, in := r.framed("in-value", twins)
+	_, out := r.framed("out-value", twins)
+	script := r.unionTables("ROW<ticket STRING>") +
+		"INSERT INTO `out` SELECT * FROM `in` WHERE id > 0; INSERT INTO ids SELECT k, id FROM `in`;"
+	pipeline := func(emit string) job {
+		return r.start("sources: {in: {topic: in, format: avro, table: true}}\n"+
+			"operators: {o: {from: in, filter: id > 0}, i: {from: in, map: {id: id}}}\n"+
+			"sinks: {out: {from: o, topic: out, format: avro, schema: {version: 1}, emit: "+emit+"}, "+
+			"ids: {from: i, topic: ids, emit: "+emit+"}}", offline.Options{})
+	}
+
+	for _, j := range []job{startScript(t, "job.sql", script), pipeline("every_update"), pipeline("on_checkpoint")} {
+		var want [][]byte
+		for _, value := range []string{"02 00 0261", "02 00 0262", "02 02 0262"} {
+			j.run(keyed("a", string(in(value))))
+			want = append(want, out(value))
+		}
+		j.wantValues("out", want...)
+		j.want("ids", `a {"id":1}`)
+	}
+}

@@ -97,10 +97,11 @@ func (p *planner) mergeRows(owner string) {
 		return
 	}
 
-	isDimension := netting.Dimensions(p.graph)[owner]
+	isDimension, unions := netting.Dimensions(p.graph)[owner], p.carryUnions[owner]
 	physical.AllowMerging(&p.plan.Steps[len(p.plan.Steps)-1], func(ctx dag.OperatorContext) dag.Operator {
 		rows, _ := ctx.State(stage.RowsTable) // the stage has opened it, and nil only gets the largest limit
-		return netchange.NewChangeBatch(ctx.Sources, tables.MergeLimit(rows), isDimension)
+		o := netchange.Options{Sources: ctx.Sources, CarriesUnions: unions}
+		return netchange.NewChangeBatch(o, tables.MergeLimit(rows), isDimension)
 	})
 }
 

@@ -29,8 +29,9 @@ import (
 //
 // marked tags the extra deletions, so that splitExcused can tell them apart. With keepsFormer, the
 // previous result of a row whose new version fails is deleted only at the next checkpoint, so that
-// a row that fails just for a moment causes no tombstone; see netting.KeepFormerRows.
-func overExcusedTable(build dag.Builder, marked, keepsFormer bool) dag.Builder {
+// a row that fails just for a moment causes no tombstone; see netting.KeepFormerRows. unions is
+// change.Errors.CarriesUnions.
+func overExcusedTable(build dag.Builder, marked, keepsFormer, unions bool) dag.Builder {
 	buildExcused := dag.Configure(build, func(s *dag.StepSetup) { s.Excused, s.General = true, true })
 
 	return func(ctx dag.OperatorContext) (dag.Operator, error) {
@@ -43,7 +44,7 @@ func overExcusedTable(build dag.Builder, marked, keepsFormer bool) dag.Builder {
 		}
 
 		errs := rowErrors(&ctx)
-		errs.KeepsFormer = keepsFormer
+		errs.KeepsFormer, errs.CarriesUnions = keepsFormer, unions
 		return change.LiftExcused(errs, withReject(ctx, build), excused, marked)
 	}
 }

@@ -75,7 +75,7 @@ func (p *planner) layOut() {
 		p.keepFormer = netting.KeepFormerRows(p.graph, p.plan.Shortcuts())
 	}
 
-	p.copies = p.graph.FindCopies()
+	p.copies, p.carryUnions = p.graph.FindCopies(), p.graph.CarryingUnions()
 	p.chain("sources")
 	p.sources()
 	p.operators()
@@ -176,6 +176,8 @@ type planner struct {
 	refusals []refusing
 	// copies tells which streams carry the deletions of unknown keys; see copies.go.
 	copies dag.Copies
+	// carryUnions has the streams that lead to a sink which copies an Avro union.
+	carryUnions map[string]bool
 	// full is false for a basic plan; see topology.NewBasicPlan.
 	full bool
 	// These are the decisions of package netting. netted has the sinks that write net changes.
@@ -417,7 +419,7 @@ func (p *planner) verbStep(o *dag.OperatorNode, v dag.Validation) physical.Step 
 	case o.ExpandsTable():
 		st.New = p.verbOverTable(o, change.Expand, st.New)
 	case o.DeletesExcusedRows():
-		st.New = overExcusedTable(st.New, o.SplitsExcusedRows(), p.keepFormer[o.Name])
+		st.New = overExcusedTable(st.New, o.SplitsExcusedRows(), p.keepFormer[o.Name], p.carryUnions[o.Name])
 	case o.PassesTable():
 		st.New = p.verbOverTable(o, change.Lift, st.New)
 	case slices.Contains(p.graph.NullFilters, o.Name):
@@ -464,9 +466,9 @@ func override(policies map[int32]dag.ErrorPolicy, by dag.ErrorPolicy) map[int32]
 func (p *planner) rekey(name string, k *dag.KeyChange, in *stream, v dag.Validation) *stream {
 	build := p.setUp(p.marked(name+".key", k.Build), v, &in.shape)
 	if in.shape.Table && k.MarksMoves {
-		build = overTable(change.LiftMarking, build)
+		build = overTable(change.LiftMarking, build, p.carryUnions[name])
 	} else if in.shape.Table {
-		build = overTable(change.Lift, build)
+		build = overTable(change.Lift, build, p.carryUnions[name])
 	}
 	s := p.append(in, physical.Step{Name: name + ".key", Role: dag.RoleKey, Does: "key " + k.String(), New: build})
 	if k.Carry != nil {

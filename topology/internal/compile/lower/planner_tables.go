@@ -73,9 +73,12 @@ func rowErrors(ctx *dag.OperatorContext) change.Errors {
 }
 
 // overTable wraps the verb that build creates in an adapter, so that it takes the changes of a table.
-func overTable(adapt tableAdapter, build dag.Builder) dag.Builder {
+// unions is change.Errors.CarriesUnions.
+func overTable(adapt tableAdapter, build dag.Builder, unions bool) dag.Builder {
 	return func(ctx dag.OperatorContext) (dag.Operator, error) {
-		return adapt(rowErrors(&ctx), withReject(ctx, build))
+		errs := rowErrors(&ctx)
+		errs.CarriesUnions = unions
+		return adapt(errs, withReject(ctx, build))
 	}
 }
 
@@ -85,10 +88,10 @@ func overTable(adapt tableAdapter, build dag.Builder) dag.Builder {
 // of unknown keys.
 func (p *planner) verbOverTable(o *dag.OperatorNode, adapt tableAdapter, build dag.Builder) dag.Builder {
 	keepsFormer, dropsNulls := p.keepFormer[o.Name], slices.Contains(p.graph.NullFilters, o.Name)
-	copies := p.copies.Streams[o.Name]
+	copies, unions := p.copies.Streams[o.Name], p.carryUnions[o.Name]
 	return func(ctx dag.OperatorContext) (dag.Operator, error) {
 		errs := rowErrors(&ctx)
-		errs.KeepsFormer = keepsFormer
+		errs.KeepsFormer, errs.CarriesUnions = keepsFormer, unions
 		if copies {
 			errs.Copying = &change.Copying{Filters: o.Compiled.Traits.Filters, Notices: ctx.Notices}
 		}

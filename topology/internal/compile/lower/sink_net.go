@@ -1,6 +1,8 @@
 package lower
 
 import (
+	"slices"
+
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
@@ -74,11 +76,12 @@ func (p *planner) net(name string, k *dag.SinkNode, s *stream) *stream {
 	}
 
 	plan, table, adopts := p.plan, s.shape.Table, s.unknownDeletions && dag.DecodesKeys(k)
+	unions := slices.ContainsFunc(k.From, func(from string) bool { return p.graph.CopiesUnions(k.Name, from) })
 	build := func(ctx dag.OperatorContext) (dag.Operator, error) {
 		spill, err := ctx.State("held")
 		return newStep(netchange.Options{
 			Table: table, Backfills: plan.Backfill != nil, Sources: ctx.Sources,
-			OutputsAhead: plan.OutputsAhead, Routed: k.Route != nil, AdoptsRows: adopts,
+			OutputsAhead: plan.OutputsAhead, Routed: k.Route != nil, AdoptsRows: adopts, CarriesUnions: unions,
 			Spill: spill, SpillGroup: firstGroup(ctx),
 		}), err
 	}

@@ -60,6 +60,9 @@ type Errors struct {
 	Filtered func(*record.Record)
 	// Copying is nil unless the operator passes unknown deletions on; see unknown.go.
 	Copying *Copying
+	// CarriesUnions is true on the way to a sink that copies an Avro union. A change with equal results
+	// then passes, because the branch may differ; see package traced.
+	CarriesUnions bool
 }
 
 // lifted applies an operator to both rows of each change.
@@ -192,7 +195,7 @@ func (l *lifted) change(b *record.Batch, r *record.Record) error {
 		}
 		l.out, was.Value = append(l.out, was), nil
 	}
-	if is.Value != nil && (!Same(was.Value, is.Value) || traced.Has(r)) {
+	if is.Value != nil && (!Same(was.Value, is.Value) || l.errs.CarriesUnions && traced.Has(r)) {
 		is.Value = repack(b, r.Value, was.Value, is.Value)
 		l.out = append(l.out, is)
 	}

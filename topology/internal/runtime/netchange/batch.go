@@ -70,9 +70,11 @@ type changeBatch struct {
 // The operator holds at most limit bytes, and never more than changeBytes.
 //
 // With passesInserts, a new row does not wait. That serves the right side of a join, whose left
-// rows would otherwise first be joined without the new row.
-func NewChangeBatch(sources []string, limit int, passesInserts bool) verb.Operator {
-	return &changeBatch{NewBatch(sources, min(limit, changeBytes)), passesInserts}
+// rows would otherwise first be joined without the new row. Of o, only Sources and CarriesUnions count.
+func NewChangeBatch(o Options, limit int, passesInserts bool) verb.Operator {
+	m := NewBatch(o.Sources, min(limit, changeBytes))
+	m.opts.CarriesUnions = o.CarriesUnions
+	return &changeBatch{m, passesInserts}
 }
 
 // hold merges r with the change that is held for its key, or reports that r passes at once.

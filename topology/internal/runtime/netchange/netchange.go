@@ -45,6 +45,8 @@ type Options struct {
 	// AdoptsRows is true for the copy of a source in a table that another program may have loaded. A
 	// row that comes and goes between two barriers is then deleted, because the table may have had it.
 	AdoptsRows bool
+	// CarriesUnions is change.Errors.CarriesUnions.
+	CarriesUnions bool
 	// Routed is true if each row of the table chooses its topic. Some changes of a key must then
 	// not be merged; see combine.
 	Routed bool
@@ -215,7 +217,7 @@ func (o *operator) release(b *record.Batch, key, held []byte) error {
 	}
 	if held[groupBytes] == ifChanged {
 		before, after, err := change.Rows(r.Value)
-		mayDiffer := after == nil && o.opts.AdoptsRows || after != nil && traced.Has(&r)
+		mayDiffer := after == nil && o.opts.AdoptsRows || after != nil && o.opts.CarriesUnions && traced.Has(&r)
 		if err != nil || change.Same(before, after) && !mayDiffer {
 			return err
 		}

@@ -27,6 +27,7 @@ import (
 //	filled        the scan writes all rows, as for a new sink or a recreated topic (fill)
 //	rewritten     the scan also writes tombstones, as for the filter above (fill)
 //	only changes  the topic gets no scan, and the user a warning (whyOnlyChanges)
+//	refused       the sink copies an Avro union; with the user's consent, the topic gets no scan
 //	an obstacle   a tombstone could delete a valid row (checkTombstones)
 //
 // ../../doc.go defines "backfill" and "stage".
@@ -98,9 +99,14 @@ func (p *planner) sink(k *blueprint.SinkBlueprint, stream string) error {
 		p.refuse(in, "the topic %s may keep keys that the unfinished recomputation would have deleted; "+
 			"to avoid that, let it end first", k.Topic)
 	}
-	if cause, remedy := p.whyOnlyChanges(in); cause != "" {
+	switch cause, remedy := p.whyOnlyChanges(in); {
+	case cause != "":
 		p.warn(in, "%s, so a row of %s is written only when it changes; %s", cause, p.name(stream), remedy)
-	} else {
+	// A scanned row has no trace, so its value would decide the branch.
+	case blueprint.GraphOf(p.now).CopiesUnions(k.Name, stream):
+		p.refuse(in, "the stored rows of %s lack the branches of their Avro unions, so the topic %s gets a row only "+
+			"when it changes; to write all rows, use weir rebuild", p.name(stepname.Owner(in.table)), k.Topic)
+	default:
 		p.fill(in)
 	}
 	return nil
