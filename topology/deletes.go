@@ -1,17 +1,15 @@
 package topology
 
-import (
-	"slices"
+import "github.com/weirstream/weir/topology/internal/compile/dag"
 
-	"github.com/weirstream/weir/topology/internal/compile/dag"
-)
+// KeylessPath is a way on which a tombstone becomes a record error, because the key of a destination
+// comes from fields. It is for Weir's own packages.
+type KeylessPath dag.KeylessPath
 
-// RefusesTombstones reports whether g treats a tombstone as a record error, because the key of a
-// destination comes from fields.
-func RefusesTombstones(g *Graph) bool {
-	ofInput := func(in dag.SinkInput) bool { return in.Key != nil && in.Key.Deletes }
-	ofSink := func(k dag.SinkNode) bool { return slices.ContainsFunc(k.Inputs, ofInput) }
-	ofOperator := func(o dag.OperatorNode) bool { return o.Key != nil && o.Key.Deletes }
-	inner := g.inner()
-	return slices.ContainsFunc(inner.Sinks, ofSink) || slices.ContainsFunc(inner.Operators, ofOperator)
+// KeylessPaths returns all such paths of g.
+func KeylessPaths(g *Graph) (paths []KeylessPath) {
+	for _, p := range g.inner().KeylessPaths() {
+		paths = append(paths, KeylessPath(p))
+	}
+	return paths
 }

@@ -15,10 +15,6 @@ import (
 // Releases up to plan version 5 write a null into a column that is declared NOT NULL or PRIMARY KEY.
 // A job that has lately done so would stop after the roll. This file finds it by its output.
 
-// offsetsWithNulls limits the search to the end of each partition. Only a row that is written again
-// can stop the job, so older rows tell little.
-const offsetsWithNulls = 100_000
-
 // checkNulls adds a refusal for each output with such a null. running is the revision of the job. If
 // the upgrade also edits the pipeline, the edit may be the remedy, so a null causes only a warning.
 func (u *Upgrade) checkNulls(ctx context.Context, running string) error {
@@ -53,29 +49,12 @@ func (u *Upgrade) checkNulls(ctx context.Context, running string) error {
 
 // findNull describes a record of the job at the end of a topic that violates the rule, or returns "".
 func (u *Upgrade) findNull(ctx context.Context, topic string, rule *topology.NotNull) (string, error) {
-	client, err := scan.Open(ctx, u.job.Settings.Kafka)
-	if err != nil {
-		return "", err
-	}
-	defer client.Close()
-	t, err := client.Describe(ctx, topic)
-	if err != nil {
-		return "", err
-	}
-
 	own := producersOf(u.last)
-	for p, span := range t.Spans {
-		span.From = max(span.From, span.To-offsetsWithNulls)
+	return u.job.searchRecent(ctx, topic, func(partition int, each eachRecord) (string, error) {
 		search := nullSearch{rule: rule, own: own, byKey: map[string]nullRecord{}}
-		err := client.Each(ctx, t, scan.Only(int32(p), span), func(r *scan.Record) error {
-			search.add(r)
-			return nil
-		})
-		if last, found := search.last(); found || err != nil {
-			return last.describe(topic, p), err
-		}
-	}
-	return "", nil
+		err := each(search.add)
+		return search.last().describe(topic, partition), err
+	})
 }
 
 // nullSearch follows the records of one partition.
@@ -112,12 +91,12 @@ func (s *nullSearch) add(r *scan.Record) {
 	}
 }
 
-// last returns the violation with the highest offset.
-func (s *nullSearch) last() (last nullRecord, found bool) {
+// last returns the violation with the highest offset, or the zero value.
+func (s *nullSearch) last() (last nullRecord) {
 	for _, r := range s.byKey {
-		if !found || r.offset > last.offset {
-			last, found = r, true
+		if r.offset >= last.offset {
+			last = r
 		}
 	}
-	return last, found
+	return last
 }

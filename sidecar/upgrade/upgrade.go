@@ -89,7 +89,9 @@ func (j *Job) PlanUpgrade(ctx context.Context, version string) (u *Upgrade, err 
 	if silent != nil {
 		return nil, silent
 	}
-	u.checkDroppedDeletes(all[0].Revision)
+	if err := u.checkDroppedDeletes(ctx, all[0].Revision); err != nil {
+		return nil, err
+	}
 	u.warnOfKeyDigits()
 	if err := u.checkTimeUnits(ctx); err != nil {
 		return nil, err

@@ -21,6 +21,7 @@ func TestATombstoneWithoutTheFieldsOfItsKey(t *testing.T) {
 	}{
 		"key of the sink":       {operator: pass, sink: keyed, table: keyed, fails: true},
 		"key of an operator":    {operator: "key: id, map: {id: id}", table: keyed, fails: true},
+		"key after a map":       {operator: "map: {id: id}", sink: keyed, table: keyed, fails: true},
 		"table that appends":    {operator: pass, sink: keyed},
 		"from the record's key": {operator: pass, sink: ", key: key", table: keyed, tombstones: 1},
 		"source as a table":     {source: ", table: true", operator: pass, sink: keyed, table: keyed, tombstones: 1},
@@ -43,7 +44,7 @@ sinks: {out: {from: op, topic: out%s, postgres: {url: "postgres://db.invalid/d",
 			if errors.Is(err, step.ErrKeylessTombstone) != c.fails || !c.fails && err != nil {
 				t.Fatalf("the error is %v", err)
 			}
-			if got := topology.RefusesTombstones(job.Options().Graph); got != c.fails && name != "dropped on purpose" {
+			if got := topology.KeylessPaths(job.Options().Graph) != nil; got != c.fails {
 				t.Errorf("an upgrade expects errors: %t", got)
 			}
 			// A database may get a provisional tombstone before the real one.

@@ -170,11 +170,11 @@ func (o *OperatorNode) readsKafkaTime() bool {
 	return isLookup || slices.ContainsFunc(o.Expressions, reads)
 }
 
-// addDeletes notes where the tombstones go that o passes on: to a table, or to a sink. A filter on
-// the value, such as price > 100, drops tombstones on purpose, so a sink downstream expects none.
+// addDeletes notes where the tombstones go that o passes on: to a table, or to a sink. A sink
+// expects none after a filter that drops them on purpose.
 func (d *Demand) addDeletes(o *OperatorNode) {
 	d.TableDeletes = d.TableDeletes || o.Demand.TableDeletes || o.Rows != nil
-	d.SinkDeletes = d.SinkDeletes || o.Demand.SinkDeletes && !(o.Compiled.Traits.Filters && o.Scope.ReadsValue())
+	d.SinkDeletes = d.SinkDeletes || o.Demand.SinkDeletes && !o.FiltersTombstones()
 }
 
 // needsHistory reports whether one side of o needs each change of a table, and not only its current
