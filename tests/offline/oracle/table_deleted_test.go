@@ -193,6 +193,9 @@ func TestTheOffsetsOfTwoTopicsDoNotOrderAKey(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			job := start(t, lookupIn(table, sinks), 1, topology.Partitions{"p": 1, "q": 1})
 			p, q := topicPartition{"p", 0}, topicPartition{"q", 0}
+			// The rows that are there at the start would be preloaded, and so be stored without their offsets.
+			must(t, job.Commit(t.Context()))
+			// The new rows get lower offsets than the old ones, and are due within the disorder.
 			for _, key := range []string{"a", "b", "changed", "deleted"} {
 				p.write(t, job, 10, key, "old")
 			}
