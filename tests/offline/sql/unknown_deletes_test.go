@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/internal/app/offline"
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
 )
 
 // adoptedSinks has the options of a table whose rows another program may have loaded.
@@ -18,13 +19,20 @@ var adoptedSinks = map[string]string{
 	"mysql":    "'connector' = 'jdbc', 'url' = 'jdbc:mysql://db.invalid/d', 'table-name' = 't'",
 }
 
-// startAdopting starts a job that writes a query over the table items to the topic shop-copied.
-func startAdopting(t *testing.T, source, sink, query string) *offline.Job {
-	job, err := offline.Start(load(t, "job.sql", cdcSettings+fmt.Sprintf(`
+// wholeUpdate proves that the database logs whole rows.
+const wholeUpdate = `0@1 {"id":9} u {"id":9,"shop":"c","n":8} {"id":9,"shop":"c","n":9}`
+
+// adopting returns a job that writes a query over the table items to the topic shop-copied.
+func adopting(t *testing.T, source, sink, query string) offline.Options {
+	return load(t, "job.sql", cdcSettings+fmt.Sprintf(`
 		CREATE TABLE items (id INT PRIMARY KEY, shop STRING, n INT) WITH ('topic' = 'items', %s);
 		CREATE TABLE copied (id INT PRIMARY KEY, n BIGINT) WITH (%s);
 		CREATE TABLE sizes (id INT PRIMARY KEY, n BIGINT) WITH ('topic' = 'sizes', %s);
-		INSERT INTO copied %s;`, source, sink, cdcResults, query)))
+		INSERT INTO copied %s;`, source, sink, cdcResults, query))
+}
+
+func startAdopting(t *testing.T, source, sink, query string) *offline.Job {
+	job, err := offline.Start(adopting(t, source, sink, query))
 	must(t, err)
 	return job
 }
@@ -74,7 +82,7 @@ func TestTheDeleteOfAnUnknownKeyReachesOnlyACopy(t *testing.T) {
 			t.Run(name+"/"+kind, func(t *testing.T) {
 				job := startAdopting(t, cdcOptions, sink, c.query)
 				event := `0@1 {"id":1} d ` + c.before + " null"
-				must(t, sendChanges(t, job, event, `0@1 {"id":1}`, event))
+				must(t, sendChanges(t, job, wholeUpdate, event, `0@1 {"id":1}`, event))
 				if c.passes {
 					wantDeletes(t, job, "shop-copied", 1, 0)
 				} else {
@@ -83,6 +91,73 @@ func TestTheDeleteOfAnUnknownKeyReachesOnlyACopy(t *testing.T) {
 			})
 		}
 	}
+}
+
+// The deleted row may be of the shop b, with 'a' as the default of that column.
+func TestAFilterTrustsAnOldRowOnlyWithProofThatItIsWhole(t *testing.T) {
+	const update, own = `0@1 {"id":9} u `, "SELECT id, n FROM items WHERE shop = 'a'"
+	for name, c := range map[string]struct {
+		earlier   []string
+		connector string
+		passed    int
+	}{
+		"no proof":          {connector: "postgresql"},
+		"MySQL":             {connector: "mysql", passed: 1},
+		"whole update":      {earlier: []string{wholeUpdate}, passed: 1},
+		"other partition":   {earlier: []string{"1" + wholeUpdate[1:]}},
+		"setting changed":   {earlier: []string{wholeUpdate, update + `null {"id":9,"shop":"c","n":10}`}},
+		"only the key":      {earlier: []string{update + `{"id":9} {"id":9,"shop":"c","n":9}`}},
+		"default and blank": {earlier: []string{update + `{"id":9,"shop":"a","n":0} {"id":9,"shop":"a","n":9}`}},
+		"only defaults":     {earlier: []string{update + `{"id":9,"shop":"a","n":1} {"id":9,"shop":"c","n":9}`}},
+		"another key":       {earlier: []string{update + `{"id":9,"shop":"c","n":1} {"id":8,"shop":"c","n":1}`}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			o := adopting(t, cdcOptions, adoptedSinks["postgres"], own)
+			o.Partitions = topology.Partitions{"items": 2}
+			job, err := offline.Start(o)
+			must(t, err)
+			must(t, sendChanges(t, job, `0@1 {"id":9} c null {"id":9,"shop":"c","n":8}`))
+			must(t, sendChanges(t, job, c.earlier...))
+
+			event := `{"op":"d","before":{"id":1,"shop":"a","n":0},"source":{"connector":%q}}`
+			_, err = job.Append("items", record.Record{Key: []byte(`{"id":1}`), Value: fmt.Appendf(nil, event, c.connector)})
+			must(t, err)
+			must(t, job.Commit(t.Context()))
+			wantDeletes(t, job, "shop-copied", c.passed, 1-c.passed)
+		})
+	}
+}
+
+func TestAStreamIntoADatabaseSkipsTombstones(t *testing.T) {
+	for _, kind := range []string{"postgres", "mysql"} {
+		for _, where := range []string{"", " WHERE n > 0"} {
+			job, err := offline.Start(load(t, "job.sql", cdcSettings+fmt.Sprintf(`
+				CREATE TABLE items (id INT, n INT) WITH ('connector' = 'kafka', 'topic' = 'items', 'format' = 'json');
+				CREATE TABLE copied (id INT PRIMARY KEY, n INT) WITH (%s);
+				INSERT INTO copied SELECT id, n FROM items%s;`, adoptedSinks[kind], where)))
+			must(t, err)
+			for _, value := range [][]byte{[]byte(`{"id":1,"n":5}`), nil} {
+				_, err := job.Append("items", record.Record{Key: []byte("1"), Value: value})
+				must(t, err)
+			}
+			must(t, job.Commit(t.Context()))
+
+			if got := job.Output("shop-copied"); len(got) != 1 || got[0].Value == nil {
+				t.Errorf("%s%s: got %v, want the row", kind, where, got)
+			}
+			if got := topology.KeylessPaths(job.Options().Graph); got != nil {
+				t.Errorf("%s%s: an upgrade expects errors at %v", kind, where, got)
+			}
+		}
+	}
+}
+
+// With a PRIMARY KEY, the Kafka key 2 could also be the value of another column.
+func TestABareKafkaKeyDeletesItsRowIfItIdentifiesTheRows(t *testing.T) {
+	job, err := offline.Start(cdcCopy(t, idAndNumber, byKafkaKey))
+	must(t, err)
+	must(t, sendChanges(t, job, `0@1 1 c null {"id":1,"n":5}`, `0@1 2 c null {"id":2,"n":4}`, `0@2 2`))
+	wantCompacted(t, job, "copied", map[string]string{`{"id":1}`: `{"n":5}`})
 }
 
 func TestTheTombstoneOfAnUnknownKeyPassesNoFilter(t *testing.T) {
@@ -109,7 +184,7 @@ func TestAKnownRowIsDeletedOnce(t *testing.T) {
 
 func TestANewKeyDeletesTheUnknownOldOne(t *testing.T) {
 	job := startAdopting(t, cdcOptions, adoptedSinks["topic"], "SELECT id, n FROM items WHERE shop = 'a'")
-	must(t, sendChanges(t, job, `0@1 - u {"id":1,"shop":"a","n":5} {"id":2,"shop":"a","n":5}`))
+	must(t, sendChanges(t, job, wholeUpdate, `0@1 - u {"id":1,"shop":"a","n":5} {"id":2,"shop":"a","n":5}`))
 	wantDeletes(t, job, "shop-copied", 1, 0)
 	wantCompacted(t, job, "shop-copied", map[string]string{`{"id":2}`: `{"n":5}`})
 }

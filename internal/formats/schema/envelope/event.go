@@ -98,13 +98,33 @@ func (u *Unwrapper) OldRow(dst []byte) (row []byte, ok bool) {
 	return row, err == nil
 }
 
+// Rows returns the old and the new row as the event has them, without conversion. A row that the event
+// lacks is nil.
+func (e *Event) Rows() (before, after []byte) {
+	if !isNull(e.before) {
+		before = e.before
+	}
+	if e.reader != nil && !isNull(e.reader.members[afterMember]) {
+		after = e.reader.members[afterMember]
+	}
+	return before, after
+}
+
 // Source returns the member source of the event as JSON, or nil.
 func (e *Event) Source() []byte { return e.source }
 
 // FromMySQL reports whether the event names the connector of MySQL or MariaDB.
-func (e *Event) FromMySQL() bool {
+func (e *Event) FromMySQL() bool { return namesMySQL(e.source) }
+
+// FromMySQL is Event.FromMySQL for the JSON of an event without the envelope of Connect.
+func FromMySQL(event []byte) bool {
+	var source [1][]byte
+	return lazyjson.Fields(event, []string{"source"}, source[:]) == nil && namesMySQL(source[0])
+}
+
+func namesMySQL(source []byte) bool {
 	var name [1][]byte
-	if isNull(e.source) || lazyjson.Fields(e.source, []string{"connector"}, name[:]) != nil {
+	if isNull(source) || lazyjson.Fields(source, []string{"connector"}, name[:]) != nil {
 		return false
 	}
 	return string(name[0]) == `"mysql"` || string(name[0]) == `"mariadb"`

@@ -13,8 +13,8 @@ import (
 )
 
 // If the table lacks the row that an event deletes, only the event's old row can tell whether that row
-// passes a filter. But a database may log just the key. Debezium then writes null, 0 or "" for the
-// other columns, and a filter such as amount < 100 must not take those for the row's values.
+// passes a filter. But a database may log just the key. Debezium then writes a substitute for each
+// other column: its default, or else null, 0 or "". A filter must not take those for the row's values.
 
 // TellDeletedRows makes the tombstones of change events carry the old row, if that has true values
 // in the given columns.
@@ -28,7 +28,7 @@ func (o *Operator) attachDeletedRow(b *record.Batch, r *record.Record) {
 	}
 	row, ok := o.envelope.OldRow(o.unwrapped[:0])
 	o.unwrapped = row
-	if !ok || !o.source.hasFilteredColumns(row, o.keyColumnsOf(r)) {
+	if !ok || !o.source.hasFilteredColumns(row, o.keyColumnsOf(r), o.logsWholeRows[partitionOf(r)]) {
 		return
 	}
 
@@ -52,13 +52,14 @@ func (o *Operator) keyColumnsOf(r *record.Record) []string {
 }
 
 // hasFilteredColumns reports whether an old row has true values in the columns that the filters
-// read. Those outside the key are true only if some column outside the key is not blank.
-func (s *Source) hasFilteredColumns(row []byte, key []string) bool {
-	found, onlyKey, whole, hidden := 0, true, false, false
+// read. Those outside the key are true only if the source has proved to log whole rows. It may have
+// stopped since, so one of them must also not be blank.
+func (s *Source) hasFilteredColumns(row []byte, key []string, proved bool) bool {
+	found, onlyKey, filled, hidden := 0, true, false, false
 	err := lazyjson.Members(row, func(member, value []byte) error {
 		name := string(member)
 		inKey := slices.Contains(key, name)
-		whole = whole || !inKey && isLogged(value)
+		filled = filled || !inKey && isFilled(value)
 		if s.filtered.Has(name) {
 			found++
 			onlyKey = onlyKey && inKey
@@ -68,11 +69,12 @@ func (s *Source) hasFilteredColumns(row []byte, key []string) bool {
 	})
 
 	names := s.filtered.Names() // nil if the filters read the whole row
-	return err == nil && key != nil && !hidden && found >= len(names) && (whole || onlyKey && names != nil)
+	return err == nil && key != nil && !hidden && found >= len(names) && (proved && filled || onlyKey && names != nil)
 }
 
-// isLogged reports whether a JSON value must come from the database. "AA==" is the decimal 0.
-func isLogged(value []byte) bool {
+// isFilled reports whether a JSON value comes from the database, or is the default of its column.
+// "AA==" is the decimal 0.
+func isFilled(value []byte) bool {
 	return !isNull(value) && !isBlank(value) && !envelope.IsPlaceholder(value) &&
 		!slices.Contains([]string{"[]", "{}", `"{}"`, `"AA=="`}, string(value))
 }

@@ -71,13 +71,15 @@ type Operator struct {
 	// compared is true once checkKeptKey has compared a row's Kafka key with its primary key in the
 	// current batch. It does so only once for each batch.
 	compared bool
+	// logsWholeRows has the partitions whose old rows have proved to be whole; see whole_rows.go.
+	logsWholeRows map[sourcePartition]bool
 }
 
 // New returns the operator of one subtask. It calls wake when a schema has arrived.
 func (s *Source) New(reject step.Reject, wake func(), notices *notice.Counters) (o *Operator, err error) {
 	o = &Operator{source: s, notices: notices, csvKeys: s.newCSVKeys(), required: newPresence(s.required)}
 	o.validator, o.fields = lazyjson.NewFinder(nil), lazyjson.NewLister()
-	o.Each = step.NewEach(o, reject)
+	o.Each, o.logsWholeRows = step.NewEach(o, reject), map[sourcePartition]bool{}
 	fields := s.Fields
 	if s.Envelope != "" {
 		fields = s.envelopeFields()
@@ -300,6 +302,9 @@ func (o *Operator) value(b *record.Batch, r *record.Record) (value []byte, keep 
 	if o.envelope != nil {
 		var action envelope.Action
 		value, action, err = o.envelope.Value(o.unwrapped[:0], value)
+		if err == nil && o.source.filtered != nil {
+			o.noteOldRow(r)
+		}
 		if err != nil || action != envelope.Keep {
 			return nil, err == nil && action == envelope.Tombstone, err
 		}
