@@ -96,8 +96,9 @@ func compare(s *settings.Settings, from State, before *topology.Blueprint) []top
 		})
 		for i := range t.Changes {
 			// A step without a stored predecessor (From is "") never has entries, so its loss still
-			// counts. An example is a new table that would lack earlier rows.
-			if t.Changes[i].Loses && t.From != "" && empty {
+			// counts. An example is a new table that would lack earlier rows. The former keys of a topic
+			// come from another step, so they count too.
+			if t.Changes[i].Loses && !t.Changes[i].FormerKeys && t.From != "" && empty {
 				t.Changes[i].Loses = false
 				t.Changes[i].Reason += "; nothing is lost, because the operator has no entries"
 			}

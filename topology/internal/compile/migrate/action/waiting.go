@@ -98,6 +98,9 @@ type RefuseWaiting struct {
 	InState bool
 	// InFlight is true if the checkpoint has records that were on their way to the step.
 	InFlight bool
+	// Converts is true if the edit also converts or renames stored values of the operator. --drop-state
+	// may drop those instead.
+	Converts bool
 }
 
 func (*RefuseWaiting) effects() effects { return rewrites | mayRefuse }

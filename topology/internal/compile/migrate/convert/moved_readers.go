@@ -25,7 +25,7 @@ func refuseMovedReader(t *decision.Transition, specs []verb.TableSpec, walk Walk
 	}
 
 	refusal := RefuseUsualWaiting(t)
-	premature := PrematureError{Operator: stepname.Owner(t.To), Obstacle: a.Effect, Loss: keepsState}
+	premature := PrematureError{Operator: stepname.Owner(t.To), Obstacle: a.Effect, Loss: effectOfFlag(a)}
 	if refusal == nil {
 		refusal = premature
 	}
@@ -60,16 +60,24 @@ func RefuseUsualWaiting(t *decision.Transition) error {
 	if a == nil || a.Remedy == "" {
 		return nil
 	}
-	return MovedReaderError{operator: stepname.Owner(t.To), effect: a.Effect, remedy: a.Remedy}
+	return MovedReaderError{operator: stepname.Owner(t.To), effect: a.Effect, remedy: a.Remedy, loss: effectOfFlag(a)}
 }
 
-// keepsState is the effect of --drop-state on such an edit.
-const keepsState = "accepts that, and keeps the stored state"
+// effectOfFlag returns the effect of --drop-state on such an edit.
+func effectOfFlag(a *action.RefuseWaiting) string {
+	if a.Converts {
+		return "accepts that, but can also drop the stored values that this edit renames or converts; " +
+			"to keep those, deploy that change first, and move the reader in a second deployment"
+	}
+	return "accepts that, and keeps the stored state"
+}
 
 // MovedReaderError means that an edit makes a reader miss or repeat the records that wait in an
 // operator. A graceful stop does not avoid it.
 type MovedReaderError struct {
 	operator, effect, remedy string
+	// loss is the effect of --drop-state.
+	loss string
 	// words has the script's names for operator.
 	words scriptnames.StepWords
 }
@@ -77,7 +85,7 @@ type MovedReaderError struct {
 // Error implements error.
 func (e MovedReaderError) Error() string {
 	return "records are waiting in " + cmp.Or(e.words.Subject, e.operator) + ", and " + e.effect + "; " + e.remedy +
-		"; or run weir rebuild, with a new topic for any appended results; or pass --drop-state, which " + keepsState
+		"; or run weir rebuild, with a new topic for any appended results; or pass --drop-state, which " + e.loss
 }
 
 // Option returns the option of weir run that accepts the edit.

@@ -34,6 +34,9 @@ type Change struct {
 	// Rekeys is true if the sink Operator gives its rows other keys, and nothing deletes the former
 	// ones from its topic.
 	Rekeys bool `json:"rekeys,omitempty"`
+	// FormerKeys is true if the loss is that the topic of the sink Operator keeps the keys of its former
+	// input. That does not depend on the entries of the step that has this change.
+	FormerKeys bool `json:"-"`
 	// Collateral is true if the operator loses its state only because of another operator. A table
 	// and all its readers start empty together, so one reader whose state does not fit can cost the
 	// others their state too.

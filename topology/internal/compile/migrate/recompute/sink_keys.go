@@ -143,13 +143,10 @@ func (p *planner) warnOfFormerKeys(in sinkInput) {
 		})
 		// The former input was a table, which the job keeps but no longer writes to this topic.
 		if table != "" && stays && !stillWrites {
-			p.refuse(in, keepsFormerKeys, in.Topic, p.name(former))
+			p.refuseFormerKeys(in, former)
 		}
 	}
 }
-
-// keepsFormerKeys is the warning for stale keys that no scan deletes.
-const keepsFormerKeys = "the topic %s keeps the keys that only its former input %s had; " + rebuildOrMove
 
 const rebuildOrMove = "to avoid that, use weir rebuild or write to a new topic"
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -25,6 +26,22 @@ func (p *planner) refuse(in sinkInput, reason string, args ...any) {
 		Operator: in.Name, Fate: verb.Kept, Loses: true,
 		Reason: fmt.Sprintf(reason, args...) + "; --drop-state accepts that, and keeps the stored rows",
 	})
+}
+
+// checkFormerInput refuses the edit if another input has written the topic before, and no scan knows
+// its keys. In a shared topic, the keys of other inputs are expected.
+func (p *planner) checkFormerInput(in sinkInput) {
+	former := inspect.WrittenTo(p.before, in.Topic)
+	if !in.replaces && !in.inherits && !in.refills && len(former) > 0 && !in.shared {
+		p.refuseFormerKeys(in, former[0])
+	}
+}
+
+// refuseFormerKeys reports that nothing deletes the keys which a stored stream has written to the topic.
+func (p *planner) refuseFormerKeys(in sinkInput, former string) {
+	p.refuse(in, "the topic %s keeps the keys that only its former input %s had; "+rebuildOrMove, in.Topic, p.name(former))
+	changes := p.list.To(in.table).Changes
+	changes[len(changes)-1].FormerKeys = true
 }
 
 // reportDeliveries handles a backfill of a topic whose records go to a service. That is harmful only

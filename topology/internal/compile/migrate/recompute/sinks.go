@@ -99,6 +99,7 @@ func (p *planner) sink(k *blueprint.SinkBlueprint, stream string) error {
 		p.refuse(in, "the topic %s may keep keys that the unfinished recomputation would have deleted; "+
 			"to avoid that, let it end first", k.Topic)
 	}
+	p.checkFormerInput(in)
 	switch cause, remedy := p.whyOnlyChanges(in); {
 	case cause != "":
 		p.warn(in, "%s, so a row of %s is written only when it changes; %s", cause, p.name(stream), remedy)
@@ -197,12 +198,6 @@ func (p *planner) fill(in sinkInput) {
 	t.Changes = append(t.Changes, decision.Change{
 		Operator: in.Name, Fate: decision.Computed, Reason: fmt.Sprintf(reason, in.Topic, p.name(p.scan(in.stream))),
 	})
-	former := inspect.WrittenTo(p.before, in.Topic)
-	// Another input has written the topic before, and the scan does not know its keys. In a shared
-	// topic, the keys of other inputs are expected.
-	if !in.replaces && !in.inherits && !in.refills && len(former) > 0 && !in.shared {
-		p.refuse(in, keepsFormerKeys, in.Topic, p.name(former[0]))
-	}
 	if p.lacksExpired(in.stream) {
 		p.warn(in, "the rows of %s that have expired are not written", p.name(in.stream))
 	}

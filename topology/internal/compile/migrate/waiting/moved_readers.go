@@ -88,10 +88,21 @@ func (r *planner) guardMovedReaders() {
 		case slices.Contains(r.before.Dropping, stepname.Owner(t.To)):
 			t.Lose(movedReaderGetsWaitingRecordsOnce, verb.Kept, "if records wait in it, %s", check.Effect)
 		default:
+			check.Converts = r.convertsValues(stepname.Owner(t.To))
 			t.Do(check)
 			t.Note("the start checks that no record waits in it, because " + check.Effect)
 		}
 	}
+}
+
+// convertsValues reports whether the edit converts, checks or renames stored values in a step of an
+// operator.
+func (r *planner) convertsValues(operator string) bool {
+	ofField := func(c decision.Change) bool { return c.Field != "" && !c.Warning && c.Fate != verb.New }
+	return slices.ContainsFunc(r.list, func(t decision.Transition) bool {
+		return stepname.Owner(t.To) == operator &&
+			(action.Has[action.CheckValues](t.Actions) || slices.ContainsFunc(t.Changes, ofField))
+	})
 }
 
 // checkOf returns how the restore looks for waiting records in the stored step of t, or nil if it
