@@ -239,7 +239,7 @@ func (r *Rollback) preview(ctx context.Context) (err error) {
 	// Continuing counts as possible only if it needs no flag that drops state or accepts a loss.
 	strict := j.Settings
 	strict.Restore.DropState, strict.Restore.AcceptNulls, strict.AcceptLoss = nil, nil, nil
-	forward, err := ops.CompareCheckpoint(&strict, r.last)
+	forward, err := ops.CompareCheckpoint(ctx, &strict, j.Catalog, r.last)
 	if err == nil && len(forward.Refusals) > 0 {
 		err = forward.Refusals[0]
 	}

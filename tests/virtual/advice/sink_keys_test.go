@@ -53,6 +53,9 @@ func TestAnEditedKeyOfASinkNeedsARebuild(t *testing.T) {
 				if got, want := u.keysOf(), map[string]bool{c.ann: true, c.bob: true}; !maps.Equal(got, want) {
 					u.t.Errorf("the topic has the keys %v, want %v", got, want)
 				}
+
+				u.edit(c.is, c.was)
+				u.run("weir rollback job.sql --dry-run --output json").says("cannot_continue_because", "keys:totals")
 			})
 		})
 	}

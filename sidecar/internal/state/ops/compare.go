@@ -167,14 +167,21 @@ func (c *Comparison) compareStarts(
 
 // CompareCheckpoint compares the pipeline with a checkpoint. It reads no entries, and assumes that
 // records wait in each step that has entries and waits for the watermark.
-func CompareCheckpoint(s *settings.Settings, m *checkpoint.Manifest) (*Comparison, error) {
+func CompareCheckpoint(
+	ctx context.Context, s *settings.Settings, catalog *checkpoint.Catalog, m *checkpoint.Manifest,
+) (*Comparison, error) {
 	from := stored.Checkpoint{Manifest: m}
 	s = stored.Continuing(s, from)
 	list, err := stored.Transitions(s, from)
 	if err != nil {
 		return nil, err
 	}
-	c := compare(s, from, list, stored.CursorTransitions(s, m.Cursors))
+	ofSinks, err := stored.SinkCheck{Settings: s, Catalog: catalog, Last: m}.Edit(ctx, m.Cursors, list)
+	if err != nil {
+		return nil, err
+	}
+
+	c := compare(s, from, list, ofSinks)
 	c.refuse(stored.CheckAssumedWaiting(s, from, list))
 	return c, nil
 }

@@ -159,7 +159,7 @@ func (b rebuilder) beginReplay(
 	ctx context.Context, plan plannedRebuild, head *checkpoint.Manifest,
 ) (at *draft, err error) {
 	if head != nil {
-		at, err = b.useHeadStart(ctx, plan.Repair, *head)
+		at, err = b.useHeadStart(ctx, plan, *head)
 	} else {
 		at, err = b.startOver(ctx, plan)
 	}
@@ -177,14 +177,19 @@ func (b rebuilder) beginReplay(
 	return at, nil
 }
 
-// useHeadStart restores m in place of the job's last checkpoint, as the beginning of the rebuild r.
-func (b rebuilder) useHeadStart(ctx context.Context, r *checkpoint.Repair, m checkpoint.Manifest) (*draft, error) {
+// useHeadStart restores m in place of the job's last checkpoint, as the beginning of the rebuild.
+func (b rebuilder) useHeadStart(ctx context.Context, plan plannedRebuild, m checkpoint.Manifest) (*draft, error) {
+	if err := b.checkDeliveries(ctx, plan); err != nil {
+		return nil, err
+	}
+
 	// The head start supplies the state and the positions, but was computed outside the job. The
 	// checkpoint IDs, the cursors and the record of the restored savepoint continue from the job's
-	// last checkpoint, as in startOver.
-	last := b.last
+	// last checkpoint, as in startOver. The loader gets no cursors, so that it does not ask for a second
+	// consent to what checkDeliveries has accepted.
+	last, r := b.last, plan.Repair
 	m.Checkpoint, m.Created = last.Checkpoint, last.Created
-	m.Savepoint, m.Cursors = last.Savepoint, last.Cursors
+	m.Savepoint, m.Cursors = last.Savepoint, nil
 	// JobRows names the tables to compare with the job's. If the command has finished its replay, it
 	// has made that comparison already.
 	if m.Repair.Done {
@@ -195,6 +200,7 @@ func (b rebuilder) useHeadStart(ctx context.Context, r *checkpoint.Repair, m che
 	if err != nil {
 		return nil, err
 	}
+	at.Base.Cursors = last.Cursors
 
 	// The rebuild takes over what the replay has found so far: where it began, the signs that it
 	// did not read the input as the job did, and which outputs lack input (Partial).
@@ -223,15 +229,25 @@ func (b rebuilder) startOver(ctx context.Context, plan plannedRebuild) (*draft, 
 		})
 	}
 
-	// The rebuild replaces all state, but the cursors of deliveries continue. Abandoning a backlog is
-	// therefore still a loss that needs --drop-state.
-	deliveries, err := b.load.sinks(b.last).Deliveries(ctx, b.last.Cursors)
-	if err == nil {
-		err = stored.CheckLoss(b.load.settings, stored.Checkpoint{Manifest: b.last}, deliveries)
-	}
+	err := b.checkDeliveries(ctx, plan)
 	at := b.load.newDraft(plan.layout, base)
 	if tables := plan.Scope.StoredTables(); err == nil && len(tables) > 0 {
 		err = b.load.tables(ctx, at, storedTables{last: b.last, catalog: plan.catalog, sources: tables})
 	}
 	return at, err
+}
+
+// checkDeliveries fails if the rebuild abandons the backlog of a destination without --drop-state. A
+// rebuild replaces all state, but the cursors of deliveries continue.
+func (b rebuilder) checkDeliveries(ctx context.Context, plan plannedRebuild) error {
+	deliveries, err := b.load.sinks(b.last).Deliveries(ctx, b.last.Cursors)
+	if err != nil {
+		return err
+	}
+	// The flag has the same ID with and without a head start.
+	var from stored.State = stored.Checkpoint{Manifest: b.last}
+	if plan.saved != nil {
+		from = stored.Savepoint{Saved: plan.saved}
+	}
+	return stored.CheckLoss(b.load.settings, from, deliveries)
 }

@@ -207,23 +207,23 @@ func (l *loader) savepoint(ctx context.Context, chosen chosenSavepoint) (*draft,
 	if chosen.byFlag || repair.Unsupported(l.settings) != "" { // no repair follows
 		at.continuing = at.refilling(at.continuing, s.Outputs)
 	}
+	compare := stored.Transitions
+	if chosen.rebuilds {
+		compare = stored.RebuildTransitions
+	}
+	if at.Transitions, err = compare(at.continuing, s); err != nil {
+		return nil, failure.WrapSavepoint(chosen.name, err)
+	}
 	if chosen.byFlag {
-		at.ofSinks, err = l.sinks(l.last).Edit(ctx, at.Base.Cursors, nil)
+		at.ofSinks, err = l.sinks(l.last).Edit(ctx, at.Base.Cursors, at.Transitions)
 	} else {
 		at.ofSinks, err = l.sinks(l.last).Deliveries(ctx, at.Base.Cursors)
 	}
 	if err != nil {
 		return nil, err
 	}
-	compare := stored.Transitions
-	if chosen.rebuilds {
-		compare = stored.RebuildTransitions
-	}
-	at.Transitions, err = compare(at.continuing, s)
-	if err == nil {
-		err = l.checkLoss(at, s, repair.NeededTransitions(at.continuing.Graph, s, chosen.kept, at.Transitions))
-	}
-	if err != nil {
+	needed := repair.NeededTransitions(at.continuing.Graph, s, chosen.kept, at.Transitions)
+	if err := l.checkLoss(at, s, needed); err != nil {
 		return nil, failure.WrapSavepoint(chosen.name, err)
 	}
 	at.entries = stored.SavepointEntries(s)

@@ -43,7 +43,7 @@ func delivery(topic string, fate topology.Fate, reason string) topology.Transiti
 // lostDelivery is the transition of a topic that loses its destination.
 func lostDelivery(topic string) topology.Transition {
 	t := delivery(topic, topology.Dropped, "the topic loses its destination, which may not have all of its records yet")
-	t.Remedy = "give the sink its former topic " + topic + " with the option topic; or first pause the input, " +
-		"run the previous pipeline until that sink has no lag, and stop it gracefully"
+	t.Remedy = "first pause the input, let the job run with that sink until the sink has no lag, and stop the job " +
+		"gracefully; or, if the sink stays, keep its topic " + topic + " with the option topic"
 	return t
 }
