@@ -117,3 +117,21 @@ func TestATimerReportsTheParkedRunsThatDoNotFit(t *testing.T) {
 		t.Errorf("got %v, want the oldest matches", got)
 	}
 }
+
+// The advised number of partial matches fits at first, but a later record makes each of them larger.
+func TestTheAdvisedLimitAlsoHoldsWhenPartialMatchesGrow(t *testing.T) {
+	pipeline := func(limit string) string {
+		return editedMatch(matchPolicies, stopsAtErrors, "1m", "1m, skip: to_next"+limit,
+			"sum(v)", "len(first(w)) + len(low.w) > 0")
+	}
+	job := start(t, pipeline(""), 1, nil)
+	for i, size := range []int{900_000, 900_000, 900_000, 1_500_000, 1} {
+		e := timedEvent("a", int64(i), 1)
+		e.fields["w"] = strings.Repeat("w", size)
+		send(t, job, e)
+	}
+	send(t, job, timedEvent("a", 5, 9))
+	job.End()
+	must(t, restartAs(t, job, pipeline(", "+advised(t, job.Commit(t.Context()), `with (limit: 2)`))))
+	expectMatches(t, job, `{"n":5,"x":true}`, `{"n":1,"x":true}`)
+}

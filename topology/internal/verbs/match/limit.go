@@ -11,14 +11,15 @@ import (
 )
 
 // A key has room for a limited number of runs and bytes, so a call discards the attempts that do not
-// fit, and keeps the older ones. That is what the option limit asks for. Any other such loss is an
-// error, unless a match of the same call would have discarded those attempts too (the option skip).
+// fit, and keeps the older ones. The option limit asks for that, also at the limit of bytes: runs grow,
+// so no number of them is sure to fit. Without that option, such a loss is an error, unless a match of
+// the same call would have discarded those attempts too (the option skip).
 
 // overflow describes the attempts that the current call has discarded for lack of room.
 type overflow struct {
-	// cut counts the attempts beyond the option limit.
+	// cut counts the attempts of a pattern with the option limit.
 	cut int64
-	// oldest and newest are the numbers of the first records of the others, or 0 if there is none.
+	// oldest and newest are the numbers of the first records of those without it, or 0.
 	oldest, newest int64
 	// runs is the number of runs that had room before one of those.
 	runs int
@@ -49,10 +50,6 @@ func (o *overflow) err(key []byte) error {
 		"with limit: %d (in SQL, LIMIT %[3]d PARTIAL MATCHES before DEFINE)",
 		clip.Middle(string(key), 64), excess, max(o.runs, 1))
 }
-
-// isCut reports whether the option limit discards an attempt with which a key has the given number
-// of runs.
-func (p *plan) isCut(runs int) bool { return p.cuts && runs > p.limit }
 
 // ExactCheck returns the check of the stored runs for the cells that become exact, or nil. Runs with
 // such a cell are never parked.

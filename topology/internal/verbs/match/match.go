@@ -65,8 +65,8 @@ func Verb() verb.Verb {
 			Name: "timeout", Doc: "The name of a branch that gets the fields of select for each partial match " +
 				"that runs out of time.",
 		},
-		{Name: "limit", Doc: "Keeps only this many partial matches of one key, from 1 to 100000, " +
-			"and discards the newest. Without it, a record that leads to more than 100000 goes to on_error."},
+		{Name: "limit", Doc: "Keeps at most this many partial matches of one key, from 1 to 100000, and discards " +
+			"the newest beyond that or 4 MiB. Without it, a record that leads to more than 100000 or 4 MiB goes to on_error."},
 		{Name: "values", Form: verb.Map, Doc: "Names for calls such as `last(failed.ip)`. " +
 			"The form `sql(\"...\")` reads the match only through these names."},
 		{Name: "then_by", Form: verb.Strings, Doc: "Expressions that order the records " +

@@ -60,7 +60,7 @@ func (m *matcher) advance(e *entry, r *record.Record, now int64) error {
 		if !m.exceeded() {
 			continue
 		}
-		if m.isCut(m.parkedRuns + len(m.next)) {
+		if m.cuts {
 			m.overflow.cut++
 		} else {
 			m.overflow.discard(attempt[0].first, m.parkedRuns+runs)

@@ -176,7 +176,7 @@ func (k *parking) unpark(e *entry) error {
 		}
 	}
 	for _, first := range discarded {
-		if k.plan.isCut(len(newestFirst) + 1) {
+		if k.plan.cuts {
 			k.overflow.cut++
 		} else {
 			k.overflow.discard(first, len(newestFirst))
