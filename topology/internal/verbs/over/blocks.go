@@ -24,6 +24,10 @@ type blocks struct {
 	accumulators *accumulate.Accumulators
 	argument     [1]row.Value
 	payload      []byte
+	// admitted is the accumulator that admit has merged in the current keyed.Call, or empty. It has
+	// the items before admittedEnd, so that result need not merge those again.
+	admitted    []byte
+	admittedEnd int64
 }
 
 // add appends an item, and stores each block that ends with it.
@@ -36,7 +40,7 @@ func (b *blocks) add(c *keyed.Call, at place, v row.Value) error {
 	for level := 1; err == nil && level <= highestLevel(b.end, b.len()); level++ {
 		var acc []byte
 		start := b.end - 1<<level
-		if acc, err = b.merge(c, start, level-1); err == nil {
+		if acc, err = b.merge(c, b.accumulators.Empty(), start, level-1); err == nil {
 			err = b.put(c, level, start, acc)
 		}
 	}
@@ -48,10 +52,10 @@ func highestLevel(n, size int64) int {
 	return min(bits.TrailingZeros64(uint64(n)), bits.Len64(uint64(size))-1)
 }
 
-// merge returns the accumulator of the items from number n to the end of the frame. It uses no
-// block of a level above highest.
-func (b *blocks) merge(c *keyed.Call, n int64, highest int) (acc []byte, err error) {
-	for acc = b.accumulators.Empty(); n < b.end && err == nil; {
+// merge adds to acc the items from number n to the end of the frame. It uses no block of a level
+// above highest.
+func (b *blocks) merge(c *keyed.Call, acc []byte, n int64, highest int) (_ []byte, err error) {
+	for n < b.end && err == nil {
 		level := min(highestLevel(n, b.end-n), highest)
 		acc, err = b.include(c, acc, level, n)
 		n += 1 << level
@@ -87,7 +91,12 @@ func (b *blocks) evict(c *keyed.Call, _ []byte) (err error) {
 }
 
 func (b *blocks) result(c *keyed.Call, into []row.Value) error {
-	acc, err := b.merge(c, b.first, math.MaxInt)
+	acc, n := b.admitted, b.admittedEnd
+	if len(acc) == 0 {
+		acc, n = b.accumulators.Empty(), b.first
+	}
+	b.reset() // merge may change acc in place
+	acc, err := b.merge(c, acc, n, math.MaxInt)
 	if err != nil {
 		return err
 	}

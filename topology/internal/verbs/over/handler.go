@@ -88,6 +88,9 @@ func (h *handler) Ahead(records []record.Record) int { return h.heads.Warm(recor
 // is false for a new key, which gets an empty head.
 func (h *handler) load(c *keyed.Call) (found bool, err error) {
 	h.steps = stepsPerCall + len(h.calls)
+	for _, i := range h.limited {
+		h.trackers[i].(admitter).reset()
+	}
 	stored, found, err := h.heads.Get(c.Group, c.Key)
 	if err == nil && found {
 		return true, h.head.decode(stored)

@@ -13,6 +13,8 @@ import (
 type admitter interface {
 	// admit returns an error if the frame has no room for v. It changes nothing.
 	admit(c *keyed.Call, v row.Value) error
+	// reset forgets what admit has noted about the frame.
+	reset()
 }
 
 // admit returns an error if one of the calls has no room for its evaluated argument.
@@ -41,14 +43,19 @@ func (r *running) admit(_ *keyed.Call, v row.Value) error {
 	return r.accumulators.AdmitLimits(r.accumulator(), r.argument[:])
 }
 
+func (*running) reset() {}
+
+func (b *blocks) reset() { b.admitted = b.admitted[:0] }
+
 func (b *blocks) admit(c *keyed.Call, v row.Value) error {
 	if v.IsNull() || !b.accumulators.MayExceed(b.len()+1) {
 		return nil
 	}
-	acc, err := b.merge(c, b.first, math.MaxInt)
+	acc, err := b.merge(c, b.accumulators.Empty(), b.first, math.MaxInt)
 	if err != nil {
 		return err
 	}
+	b.admitted, b.admittedEnd = append(b.admitted[:0], acc...), b.end
 	b.argument[0] = v
 	return b.accumulators.AdmitLimits(acc, b.argument[:])
 }
