@@ -60,7 +60,8 @@ func (j *Job) findExpired(ctx context.Context, last *checkpoint.Manifest) (*tomb
 		if found, err := hasGapFrom(ctx, client, m, offset); err != nil {
 			return nil, err
 		} else if found {
-			expired.Latest, expired.CanReload = marks.Latest(m.Source, m.Topic), j.canReload(last, m.Source)
+			expired.Latest = marks.Latest(m.Source, m.Topic)
+			expired.CanReload = !tombstones.MayBeTrimmed(config) && j.canReload(last, m.Source)
 			return expired, nil
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -299,5 +300,76 @@ INSERT INTO copied SELECT id, COUNT(*) FROM stock GROUP BY id;`
 		j.leaveGap()
 		j.start()
 		j.awaitVerdict(time.Minute, jobstatus.VerdictDamaged, "source stock may lack records")
+	})
+}
+
+func TestAGapInTheTableOfATemporalJoinIsDamage(t *testing.T) {
+	const script = `CREATE TABLE stock (id INT PRIMARY KEY NOT ENFORCED, a INT,
+  at_time TIMESTAMP_LTZ(3) METADATA FROM 'timestamp', WATERMARK FOR at_time AS at_time)
+  WITH ('connector' = 'upsert-kafka', 'topic' = 'stock', 'key.format' = 'json', 'value.format' = 'json');
+CREATE TABLE sales (id INT, at_time TIMESTAMP_LTZ(3) METADATA FROM 'timestamp', WATERMARK FOR at_time AS at_time)
+  WITH ('connector' = 'kafka', 'topic' = 'sales', 'format' = 'json');
+CREATE TABLE copied (id INT, a INT) WITH ('connector' = 'kafka', 'topic' = 'copied', 'format' = 'json');
+INSERT INTO copied SELECT s.id, k.a FROM sales s JOIN stock FOR SYSTEM_TIME AS OF s.at_time k ON s.id = k.id;`
+	withEmptyStock(t, script, func(j *stockJob) {
+		j.broker.CreateExactTopic("sales", partitions)
+		j.send("c 1", "c 2")
+		j.leaveGap()
+		j.start()
+		time.Sleep(10 * time.Second)
+		j.awaitVerdict(time.Minute, admin.VerdictHealthy)
+
+		j.job.stop(j.instance)
+		j.leaveGap()
+		j.start()
+		j.awaitVerdict(time.Minute, jobstatus.VerdictDamaged, "source stock may lack records")
+	})
+}
+
+func TestAGapInAKeyedCopyIsDamageOnlyAfterTheRetention(t *testing.T) {
+	const pipeline = `version: 1
+job: %s
+kafka: {brokers: [%q]}
+checkpoint: {store: %q}
+sources: {stock: {topic: stock, format: json}}
+sinks: {copied: {from: stock, topic: copied, emit: on_checkpoint}}
+`
+	withEmptyStock(t, "", func(j *stockJob) {
+		j.file = filepath.Join(t.TempDir(), "pipeline.yaml")
+		text := fmt.Appendf(nil, pipeline, jobName, j.broker.Brokers()[0], "file://"+filepath.Join(j.job.dir, "checkpoints"))
+		must(j.t, os.WriteFile(j.file, text, 0o600))
+		j.send("c 1", "c 2", "c 3")
+		j.start()
+		j.awaitRows(1, 2, 3)
+
+		j.job.stop(j.instance)
+		j.leaveGap()
+		j.start()
+		j.awaitRows(1, 2, 3, 4, 8, 9)
+		j.awaitVerdict(time.Minute, admin.VerdictHealthy)
+
+		j.job.stop(j.instance)
+		j.loseDelete()
+		j.start()
+		j.awaitVerdict(time.Minute, jobstatus.VerdictDamaged, "source stock may lack records")
+	})
+}
+
+func TestNoReloadIsAdvisedForATopicThatKafkaTrims(t *testing.T) {
+	withFlatStock(t, func(j *stockJob) {
+		const advice = "To delete those rows, write the tombstones of the deleted rows again"
+		j.job.stop(j.instance)
+		j.loseDelete()
+		j.broker.alterPolicy("stock", "compact,delete")
+		j.expect(statusRefused, "upgrade --dry-run", advice)
+
+		j.start()
+		said := j.awaitStop()
+		if !strings.Contains(said, advice) {
+			j.t.Fatal(said)
+		}
+		j.broker.Produce("stock", kafkatest.Record{Partition: 1, Key: kafkaKey(3), Time: time.Now()})
+		j.continueAnyway(said)
+		j.awaitRows(1, 2, 4, 5, 6, 8, 9)
 	})
 }

@@ -35,13 +35,16 @@ import (
 // behind for longer than delete.retention.ms. The job then stops, or reports damage if that setting is
 // unknown. A stream needs each record, so any gap in what was written since its first start is damage.
 // But the gap may have held only aborted records, and no command could bring others back, so a stream
-// goes on.
+// goes on. A table in a temporal join needs each record too, so both rules apply to it. A stream whose
+// readers keep only the last record of each key has damage only where a table would stop.
 type gapGuard struct {
 	settings *settings.Settings
 	plan     *topology.Plan
 	deploy   *control.Deploy
 	losses   *losses
 	topics   *tombstones.Watcher
+	// keyed tells for each source whether it is a stream whose readers need only the last records.
+	keyed []bool
 	// unknown limits the rate of the warning about settings that cannot be read.
 	unknown seldom.Log
 	// acknowledged is the last checkpoint for which a local subtask has reported its marks.
@@ -50,7 +53,9 @@ type gapGuard struct {
 
 func newGapGuard(dep *Deployment) *gapGuard {
 	var topics []string
-	for _, s := range dep.plan.Sources {
+	keyed := make([]bool, len(dep.plan.Sources))
+	for i, s := range dep.plan.Sources {
+		keyed[i] = !s.Table && topology.NeedsOnlyLastRecords(dep.env.Settings.Graph, subscription.SourceOf(s.Name))
 		if s.Topic != "" { // a pattern may have no match
 			topics = append(topics, s.Topic)
 		}
@@ -58,14 +63,15 @@ func newGapGuard(dep *Deployment) *gapGuard {
 	slices.Sort(topics)
 	return &gapGuard{
 		settings: dep.env.Settings, plan: dep.plan, deploy: &dep.deploy, losses: &dep.losses,
-		topics: tombstones.NewWatcher(dep.env.Kafka, slices.Compact(topics)),
+		topics: tombstones.NewWatcher(dep.env.Kafka, slices.Compact(topics)), keyed: keyed,
 	}
 }
 
 // check implements consumer.Options.Compacted.
 func (g *gapGuard) check(gap consumer.Gap) error {
 	s := &g.plan.Sources[gap.At.Source]
-	if gap.Since.IsZero() || !s.Table && (gap.Initial || gap.MayBeUnused) || g.isCompared(s) {
+	lacksRecords := (!s.Table || s.ReadAsOf) && !gap.Initial && !gap.MayBeUnused
+	if gap.Since.IsZero() || !lacksRecords && !g.needsTombstones(int(gap.At.Source)) || g.isCompared(s) {
 		return nil
 	}
 	config, err := g.topics.Of(s.Topic)
@@ -73,10 +79,21 @@ func (g *gapGuard) check(gap consumer.Gap) error {
 	case err != nil || tombstones.IsKnown(config) && !tombstones.IsCompacted(config):
 		return err
 	case s.Table:
-		return g.checkTable(s, gap, config)
+		if err := g.checkTable(s, gap, config); err != nil {
+			return err
+		}
+	case g.keyed[gap.At.Source] && tombstones.IsKnown(config):
+		lacksRecords = tombstones.MayHaveExpired(config, gap.Since)
 	}
-	g.report(s, damage.Input, "source %s may lack records, because compaction has removed unread offsets of topic %s")
+	if lacksRecords {
+		g.report(s, damage.Input, "source %s may lack records, because compaction has removed unread offsets of topic %s")
+	}
 	return nil
+}
+
+// needsTombstones reports whether delete.retention.ms decides about the gaps of a source.
+func (g *gapGuard) needsTombstones(source int) bool {
+	return g.plan.Sources[source].Table || g.keyed[source]
 }
 
 // isCompared reports whether a rebuild compares the replayed rows of a table with those of the job.
@@ -107,7 +124,8 @@ func (g *gapGuard) checkTable(s *topology.Source, gap consumer.Gap, config kafka
 
 	expired := &tombstones.ExpiredError{
 		Table: subscription.SourceOf(s.Name), Topic: s.Topic, Partition: gap.At.Partition, Offset: gap.Offset,
-		Since: gap.Since, Latest: g.deploy.Marks.Latest(s.Name, s.Topic), CanReload: repair.AllowsReload(g.settings, s),
+		Since: gap.Since, Latest: g.deploy.Marks.Latest(s.Name, s.Topic),
+		CanReload: repair.AllowsReload(g.settings, s) && !tombstones.MayBeTrimmed(config),
 	}
 	// A new table has no stored rows before its first checkpoint. Each start would begin it anew, and
 	// stop again.
@@ -123,17 +141,18 @@ func (g *gapGuard) checkTable(s *topology.Source, gap consumer.Gap, config kafka
 // gaps of a topic are one incident.
 func (g *gapGuard) report(s *topology.Source, kind damage.Kind, format string) {
 	name := subscription.SourceOf(s.Name)
-	g.losses.put("gaps of "+s.Name, damage.Entry{Kind: kind, Source: name, Text: fmt.Sprintf(format, name, s.Topic)})
+	entry := damage.Entry{Kind: kind, Source: name, Text: fmt.Sprintf(format, name, s.Topic)}
+	g.losses.put(fmt.Sprintf("%v gaps of %s", kind, s.Name), entry)
 }
 
-// marksOf returns the marks for the positions in a report. A stream needs one only until it has read
-// what its topic had at the first start.
+// marksOf returns the marks for the positions in a report. Unless it needs tombstones, a source needs
+// one only until it has read what its topic had at the first start.
 func (g *gapGuard) marksOf(c *consumer.Consumer, r *task.Report) (marks readmark.List) {
 	g.acknowledged.Store(int64(r.Checkpoint))
 	for _, p := range r.Positions {
 		source := plans.SourceIndex(g.plan, p.Source)
 		m := c.Mark(record.SourcePartition{Source: int32(source), Partition: p.Partition}, p.Offset)
-		if g.plan.Sources[source].Table || m.Since.IsZero() || m.FirstEnd+m.From > 0 {
+		if g.needsTombstones(source) || m.Since.IsZero() || m.FirstEnd+m.From > 0 {
 			marks = append(marks, m)
 		}
 	}
@@ -176,12 +195,12 @@ func (g *gapGuard) refreshMarks(
 	return nil
 }
 
-// shortestRetention returns the least time for which a compacted table keeps its tombstones.
+// shortestRetention returns the least time for which a compacted input keeps the tombstones that the job needs.
 func (g *gapGuard) shortestRetention() time.Duration {
 	shortest := time.Duration(math.MaxInt64)
 	for i := range g.plan.Sources {
 		s := &g.plan.Sources[i]
-		if !s.Table || s.Topic == "" {
+		if !g.needsTombstones(i) || s.Topic == "" {
 			continue
 		}
 		config, _ := g.topics.Of(s.Topic) // an error means that the attempt has ended

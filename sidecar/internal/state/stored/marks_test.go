@@ -1,6 +1,7 @@
 package stored
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/formats/readmark"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
 )
 
 func TestAPositionWithoutAMarkIsAsOldAsItsState(t *testing.T) {
@@ -26,6 +28,19 @@ func TestAPositionWithoutAMarkIsAsOldAsItsState(t *testing.T) {
 	} {
 		if got := ReadMarks(from); !slices.Equal(got, want) {
 			t.Errorf("%T has the marks %+v", from, got)
+		}
+	}
+}
+
+func TestAStreamOfAnEarlierReleaseBeginsItsFirstReadAnew(t *testing.T) {
+	taken := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
+	positions := []record.Position{{Source: "stream", Offset: 5}, {Source: "table", Offset: 5}}
+	for version, since := range map[int]time.Time{5: {}, topology.PlanVersion: taken} {
+		plan := fmt.Sprintf(`{"plan_version":%d,"operators":[{"name":"table.rows"}]}`, version)
+		got := ReadMarks(Checkpoint{Manifest: &checkpoint.Manifest{Created: taken, Positions: positions, Plan: plan}})
+		want := readmark.List{{Source: "stream", Since: since}, {Source: "table", Since: taken}}
+		if !slices.Equal(got, want) {
+			t.Errorf("plan version %d has the marks %+v", version, got)
 		}
 	}
 }

@@ -18,6 +18,10 @@ const PolicyKey = "cleanup.policy"
 // IsCompacted reports whether a topic is known to be compacted. config may be nil.
 func IsCompacted(config kafka.Settings) bool { return strings.Contains(config[PolicyKey], "compact") }
 
+// MayBeTrimmed reports whether Kafka also deletes the oldest records of a topic, so that it may lack
+// live rows.
+func MayBeTrimmed(config kafka.Settings) bool { return strings.Contains(config[PolicyKey], "delete") }
+
 // IsKnown reports whether config tells if and when Kafka removes the tombstones of a topic.
 func IsKnown(config kafka.Settings) bool {
 	_, err := strconv.ParseInt(config[RetentionKey], 10, 64)
