@@ -8,7 +8,7 @@ import (
 	"github.com/weirstream/weir/internal/base/sleep"
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/sidecar/internal/deliver/backlog"
+	"github.com/weirstream/weir/sidecar/internal/topics/outputs"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -62,5 +62,5 @@ func (g *Group) CompleteTables(ctx context.Context, cluster *kafka.Cluster) erro
 	if err != nil || len(g.readers) == 0 {
 		return err
 	}
-	return backlog.Note(noting, g.readers[0].catalog, delivered(g.resuming[0]))
+	return outputs.NoteCursors(noting, g.readers[0].catalog, delivered(g.resuming[0]))
 }

@@ -7,9 +7,9 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/sidecar/internal/deliver/backlog"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/topics/outputs"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -85,7 +85,7 @@ func (k SinkCheck) removedDestinations(ctx context.Context) ([]record.Position, 
 	if len(removed) == 0 {
 		return nil, nil
 	}
-	return backlog.Advanced(ctx, k.Catalog, removed)
+	return outputs.AdvancedCursors(ctx, k.Catalog, removed)
 }
 
 // removedSinceEarlierRelease is for a checkpoint without those cursors, so each record counts as
@@ -106,7 +106,7 @@ func (k SinkCheck) removedSinceEarlierRelease(ctx context.Context) ([]record.Pos
 func (k SinkCheck) withRecords(ctx context.Context, cursors []record.Position) ([]string, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, k.Settings.Timeouts.Start, failure.ErrStartTimeout)
 	defer cancel()
-	return backlog.Finder{Kafka: k.Settings.Kafka, IsFenced: k.IsFenced}.Topics(ctx, cursors)
+	return outputs.BacklogFinder{Kafka: k.Settings.Kafka, IsFenced: k.IsFenced}.Topics(ctx, cursors)
 }
 
 // startsOf returns the beginning of each partition of the outputs that have one of the names.
@@ -155,12 +155,12 @@ func FormerKeys(topics []string) (list []topology.Transition) {
 	return list
 }
 
-// SinksAfter returns the facts about the sinks with which an attempt starts. outputs are its topics
+// SinksAfter returns the facts about the sinks with which an attempt starts. written are its topics
 // with their written partitions. last may be nil.
-func SinksAfter(g *topology.Graph, outputs []checkpoint.Topic, last *checkpoint.Manifest) checkpoint.Sinks {
-	sinks := checkpoint.Sinks{Delivered: startsOf(outputs, DestinationTopics(g)), KeyForms: topology.KeyForms(g)}
+func SinksAfter(g *topology.Graph, written []checkpoint.Topic, last *checkpoint.Manifest) checkpoint.Sinks {
+	sinks := checkpoint.Sinks{Delivered: startsOf(written, DestinationTopics(g)), KeyForms: topology.KeyForms(g)}
 	for i := 0; last != nil && i < len(sinks.Delivered); i++ {
-		sinks.Delivered[i], _ = backlog.Find(last.Sinks.Delivered, sinks.Delivered[i])
+		sinks.Delivered[i], _ = outputs.FindCursor(last.Sinks.Delivered, sinks.Delivered[i])
 	}
 	return sinks
 }

@@ -1,5 +1,5 @@
 // Package outputs finds the topics that the patterns of sinks match, and decides how many
-// partitions of each output topic a job writes.
+// partitions of each output topic a job writes. It also finds the records that a destination lacks.
 package outputs
 
 import (

@@ -1,4 +1,4 @@
-package backlog
+package outputs
 
 import (
 	"os"
@@ -30,7 +30,8 @@ func TestAStoredNoteAdvancesOnlyTheCursorsOfItsTopic(t *testing.T) {
 		offset, want int64
 	}{{1, 4, 9}, {1, 12, 12}, {2, 4, 4}} {
 		cursor := record.Position{Topic: "out", TopicID: record.TopicID{c.id}, Offset: c.offset}
-		if got, err := Advanced(t.Context(), catalog, []record.Position{cursor}); err != nil || got[0].Offset != c.want {
+		got, err := AdvancedCursors(t.Context(), catalog, []record.Position{cursor})
+		if err != nil || got[0].Offset != c.want {
 			t.Errorf("%+v: got %+v and %v", c, got, err)
 		}
 	}

@@ -1,9 +1,4 @@
-// Package backlog tells whether a topic has records that its destination lacks, without a connection
-// to that destination. An edit that removes a sink also removes the address of its destination.
-//
-// Each checkpoint has the cursors at its barrier. A graceful shutdown writes the results of the
-// last checkpoint to the databases after that, and so stores their cursors in a note.
-package backlog
+package outputs
 
 import (
 	"context"
@@ -19,6 +14,12 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/mutablenotes"
 )
 
+// This file tells whether a topic has records that its destination lacks, without a connection to
+// that destination. An edit that removes a sink also removes the address of its destination.
+//
+// Each checkpoint has the cursors at its barrier. A graceful shutdown writes the results of the
+// last checkpoint to the databases after that, and so stores their cursors in a note.
+
 const (
 	// noteKind is the kind of the note in the checkpoint store, and its only key.
 	noteKind    = "delivered"
@@ -31,14 +32,17 @@ type note struct {
 	Cursors []record.Position `json:"cursors"`
 }
 
-// Note stores the cursors that destinations have reached after the last checkpoint.
-func Note(ctx context.Context, catalog *checkpoint.Catalog, cursors []record.Position) error {
+// NoteCursors stores the cursors that destinations have reached after the last checkpoint.
+func NoteCursors(ctx context.Context, catalog *checkpoint.Catalog, cursors []record.Position) error {
 	text, _ := json.Marshal(note{noteVersion, cursors}) // these types always marshal
 	return mutablenotes.Of(catalog, noteKind).Replace(ctx, noteKind, string(text))
 }
 
-// Advanced returns the cursors, each moved to the offset that Note has stored if that is further.
-func Advanced(ctx context.Context, catalog *checkpoint.Catalog, cursors []record.Position) ([]record.Position, error) {
+// AdvancedCursors returns the cursors, each moved to the offset that NoteCursors has stored if that
+// is further.
+func AdvancedCursors(
+	ctx context.Context, catalog *checkpoint.Catalog, cursors []record.Position,
+) ([]record.Position, error) {
 	text, err := mutablenotes.Of(catalog, noteKind).Get(ctx, noteKind)
 	var n note
 	// Without a usable note, records only seem to be undelivered.
@@ -48,15 +52,15 @@ func Advanced(ctx context.Context, catalog *checkpoint.Catalog, cursors []record
 
 	cursors = slices.Clone(cursors)
 	for i := range cursors {
-		if later, ok := Find(n.Cursors, cursors[i]); ok {
+		if later, ok := FindCursor(n.Cursors, cursors[i]); ok {
 			cursors[i].Offset = max(cursors[i].Offset, later.Offset)
 		}
 	}
 	return cursors, nil
 }
 
-// Find returns the cursor in the partition of p, unless the topic was recreated between the two.
-func Find(cursors []record.Position, p record.Position) (record.Position, bool) {
+// FindCursor returns the cursor in the partition of p, unless the topic was recreated between the two.
+func FindCursor(cursors []record.Position, p record.Position) (record.Position, bool) {
 	for _, c := range cursors {
 		if c.Topic == p.Topic && c.TopicID == p.TopicID && c.Partition == p.Partition {
 			return c, true
@@ -65,8 +69,8 @@ func Find(cursors []record.Position, p record.Position) (record.Position, bool) 
 	return p, false
 }
 
-// Finder looks for records after cursors.
-type Finder struct {
+// BacklogFinder looks for records after cursors.
+type BacklogFinder struct {
 	Kafka kafka.Options
 	// IsFenced is true if the job's transactions have ended. The search then waits for their
 	// markers, which may still be on their way.
@@ -77,7 +81,7 @@ var errFound = errors.New("the topic has a record")
 
 // Topics returns the topics that have a committed record at or after one of the cursors. A topic that
 // was deleted or recreated has none. One that may not be read counts as having some.
-func (f Finder) Topics(ctx context.Context, cursors []record.Position) (topics []string, _ error) {
+func (f BacklogFinder) Topics(ctx context.Context, cursors []record.Position) (topics []string, _ error) {
 	if len(cursors) == 0 {
 		return nil, nil
 	}
@@ -104,7 +108,7 @@ func (f Finder) Topics(ctx context.Context, cursors []record.Position) (topics [
 }
 
 // search returns errFound if the topic has a record after its cursors.
-func (f Finder) search(ctx context.Context, client *scan.Client, name string, cursors []record.Position) error {
+func (f BacklogFinder) search(ctx context.Context, client *scan.Client, name string, cursors []record.Position) error {
 	topic, err := client.Describe(ctx, name)
 	if err != nil {
 		return err
