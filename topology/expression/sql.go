@@ -239,3 +239,10 @@ func (s *Scope) sqlTree(e *expr.Expr) scalar.Node {
 func (p *Program) ReadsKafkaTimestamp() bool {
 	return p.checked != nil && p.checked.Contains(expr.IsKafkaTimestamp)
 }
+
+// AsksForTombstones reports whether p reads the attribute that tells a tombstone from other records.
+func (p *Program) AsksForTombstones() bool {
+	return p.checked != nil && p.checked.Contains(func(e *expr.Expr) bool {
+		return e.Op == expr.Part && e.Name == "METADATA" && e.Args[0].Name == expr.Tombstone
+	})
+}

@@ -38,6 +38,9 @@ var originTests = []struct {
 			// These read the syntax of each language.
 			"topology/expression/", "config/pipeline.go", "topology/internal/verbs/match/formula.go", compiler + "keycover/",
 			compiler + "steps/", compiler + "released/", compiler + "provenance/",
+			compiler + "migrate/rules/stored_values_fit_the_schema.go",
+			// A list of SQL is checked by the function that reads it, and an error names a call in its own language.
+			"topology/internal/runtime/accumulate/limit.go",
 			// A pipeline file can put a filter before a join itself, which a WHERE cannot.
 			compiler + "shortcut/",
 			// PostgreSQL treats null as sql("...") does, in any pipeline. In the other language, nil != 1 is true.

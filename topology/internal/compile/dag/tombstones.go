@@ -3,7 +3,6 @@ package dag
 import (
 	"slices"
 
-	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
 )
@@ -12,7 +11,7 @@ import (
 // filter on the value, such as price > 100, and for one that asks whether a record is a tombstone.
 func (o *OperatorNode) FiltersTombstones() bool {
 	asks := func(e VerbExpression) bool {
-		return namesValue(e.Program, o.In) || e.Program.SQL().Contains(isTombstone)
+		return namesValue(e.Program, o.In) || e.Program.AsksForTombstones()
 	}
 	return o.Compiled.Traits.Filters && (o.Scope.ReadsValue() || slices.ContainsFunc(o.Expressions, asks))
 }
@@ -29,10 +28,6 @@ func namesValue(p *expression.Program, in format.Shape) bool {
 		field, isField := expression.FieldOf(input)
 		return input == "value" || isField && in.Fields.Index(field) >= 0
 	})
-}
-
-func isTombstone(e *expr.Expr) bool {
-	return e.Op == expr.Part && e.Name == "METADATA" && e.Args[0].Name == expr.Tombstone
 }
 
 // KeylessPath is a way on which tombstones reach a key that is computed from fields, and that treats

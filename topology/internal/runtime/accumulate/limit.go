@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/weirstream/weir/internal/report/columnerror"
+	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/row"
 )
 
@@ -56,7 +56,10 @@ func (a *Accumulators) AdmitLimits(acc []byte, values []row.Value) error {
 }
 
 // isSQL reports whether the argument is in the form that the compiler of SQL writes.
-func (f Field) isSQL() bool { return strings.HasPrefix(f.Argument, "sql(") }
+func (f Field) isSQL() bool {
+	_, isSQL := expression.SQLText(f.Argument)
+	return isSQL
+}
 
 // approximation returns the call that rounds the values of the percentile f.
 func (f Field) approximation() string {
