@@ -19,7 +19,7 @@ func (s *skipped) describe(f *feed, notices *notice.Registry) (lines []string) {
 	const failed = "records with an error are left out"
 	kinds := map[notice.Cause]string{
 		notice.Late: "late records are left out", notice.Dropped: failed, notice.DeadLetter: failed,
-		notice.MatchCut:    "partial matches beyond LIMIT ... PARTIAL MATCHES are left out",
+		notice.MatchCut:    "partial matches beyond LIMIT ... PARTIAL MATCHES or 4MiB are left out",
 		notice.LateChange:  "changes are left out of windows that had closed",
 		notice.FieldNulled: "records have NULL for a field that does not fit its type",
 
