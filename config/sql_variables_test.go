@@ -45,7 +45,10 @@ func TestAVariableMeansItsValueInEveryOption(t *testing.T) {
 		got, err := Parse("job.sql", []byte(whole[:at[2]]+"${SHOP_OPTION}"+whole[at[3]:]), nil)
 		if err != nil {
 			t.Errorf("%s: %v", option, err)
-		} else if !reflect.DeepEqual(got.Spec, want.Spec) || !reflect.DeepEqual(got.Settings(), want.Settings()) {
+			continue
+		}
+		got.Spec.Variables = nil // they serve only to name a variable in an error
+		if !reflect.DeepEqual(got.Spec, want.Spec) || !reflect.DeepEqual(got.Settings(), want.Settings()) {
 			t.Errorf("a variable in %s gives another job", option)
 		}
 	}

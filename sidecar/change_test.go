@@ -204,6 +204,7 @@ func TestAChangedPipelineGoesOnFromACheckpoint(t *testing.T) {
 					{Name: "first", Text: "first(item)"}, {Name: "cheap", Text: "count(amount % 2 == 0)"},
 				}, o.Aggregate...)
 			})
+			b.acceptNulls("sums")
 			b.order(300)
 			b.start()
 			b.awaitRows(out, 700)

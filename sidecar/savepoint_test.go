@@ -47,6 +47,17 @@ func (b *bench) dropState(name string) {
 	b.settings.Restore.DropState = plannedDrop(b.t, b.settings, b.catalog(), name)
 }
 
+// acceptNulls is dropState for an edit that adds an aggregate.
+func (b *bench) acceptNulls(name string) {
+	b.t.Helper()
+	b.settings.Restore.AcceptNulls = []string{name}
+	c, err := sidecar.Compare(b.t.Context(), b.settings, b.catalog(), "checkpoint")
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	b.settings.Restore.AcceptNulls = consenttest.Values(b.t, c.Ignored, "--accept-nulls="+name)
+}
+
 func plannedDrop(t testing.TB, s sidecar.Settings, catalog *checkpoint.Catalog, name string) []string {
 	t.Helper()
 	s.Restore.DropState = []string{name}

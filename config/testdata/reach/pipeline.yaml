@@ -55,6 +55,7 @@ sinks:
   protobuf: {from: rows, topic: to-protobuf, format: protobuf, schema: {file: row.proto}, excess_digits: cut}
   json_schema: {from: rows, topic: to-json_schema, format: json_schema, schema: {file: row.json}}
   json: {from: wide, topic: to-json, format: json, key: n, omit: m, omit_key: true, timestamp: n, partitioner: crc32}
+  checked: {from: wide, topic: to-checked, format: json, key: "{n: n}", not_null: m, key_not_null: n}
   headers: {from: rows, topic: to-headers, headers: {a: n}, headers_from: "{b: n}"}
   binary: {from: rows, topic: to-binary, headers_from: "{b: string(n)}", headers_from_base64: true}
   net: {from: totals, topic: to-net, emit: on_checkpoint, view: {aliases: netted}}

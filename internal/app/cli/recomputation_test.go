@@ -125,8 +125,9 @@ func TestARebuildDeletesTheKeysThatAnEditLeaves(t *testing.T) {
 	r.settle(above(10))
 	e := above(10).rekeyed()
 	file := r.editionOf(r.job, e)
-	r.says("v1", []string{"plan", file, "--against=checkpoint"}, exitFine, "former keys", "weir rebuild")
+	r.says("v1", []string{"plan", file, "--against=checkpoint"}, exitDecide, "former keys", "weir rebuild")
 
+	r.consents = []string{offered(t, "--drop-state=", "plan", file, "--against=checkpoint")}
 	before := r.settle(e)
 	r.says("v1", []string{"rebuild", file, "--yes"}, exitFine)
 	r.wantRows(r.freshRows(e))

@@ -48,6 +48,8 @@ type repairRig struct {
 	scripts int
 	// meanwhile, unless it is nil, runs once while the next command is held at the text that it must print.
 	meanwhile func()
+	// consents are further flags of each start.
+	consents []string
 	// printed, unless it is nil, gets a copy of what the next background command prints.
 	printed io.Writer
 	// logged has the logs of all runs.
@@ -181,7 +183,8 @@ func (r *repairRig) runUntil(file, text string) {
 	r.t.Helper()
 	r.crash()
 	r.printed = &r.logged
-	r.crash, _ = r.background(text, "run", file, "--take-over", fmt.Sprint("--parallelism=", 1+r.random.IntN(3)))
+	args := []string{"run", file, "--take-over", fmt.Sprint("--parallelism=", 1+r.random.IntN(3))}
+	r.crash, _ = r.background(text, append(args, r.consents...)...)
 }
 
 func (r *repairRig) run(file string) {

@@ -104,7 +104,7 @@ func TestMistakesInTheEnvironment(t *testing.T) {
 		"PROTOCOL=gRPC":                "sends OTLP over HTTP", "HEADERS=Authorization: HUSH": "entry 1 is not NAME=VALUE",
 		"HEADERS=a: HUSH=b": "invalid header",
 		"TIMEOUT=10s":       "expected milliseconds", "COMPRESSION=zstd": "expected gzip or none",
-		"CERTIFICATE=absent.pem": "absent.pem",
+		"CERTIFICATE=absent.pem": "OTEL_EXPORTER_OTLP_CERTIFICATE cannot be used: no such file",
 		"CLIENT_KEY=absent.pem":  "OTEL_EXPORTER_OTLP_CLIENT_CERTIFICATE and",
 	} {
 		t.Run(setting, func(t *testing.T) {

@@ -23,7 +23,7 @@ func TestAKeyInTwoPartitionsOfATable(t *testing.T) {
 		j.pass(time.Second)
 		return j
 	}
-	move("").expect(false, "key_moved=1", "sources.s.time ",
+	move("").expect(false, "key_moved=1", "the clocks of the producers must agree",
 		`partition 0 offset 2 example the key "b" is also in partition 1`)
 	move(", time: {disorder: 0s}").expect(false, "")
 }

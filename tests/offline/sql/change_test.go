@@ -11,7 +11,7 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-const totals = `SET 'pipeline.name' = 'shop';
+const totals = writesNulls + `SET 'pipeline.name' = 'shop';
 CREATE TABLE orders (shop STRING, item STRING, n INT) WITH ('connector' = 'kafka', 'topic' = 'orders', 'format' = 'json');
 CREATE TABLE result (shop STRING, item STRING, n BIGINT, PRIMARY KEY (shop, item) NOT ENFORCED) WITH ('connector' = 'upsert-kafka',
   'topic' = 'result', 'key.format' = 'json', 'value.format' = 'json', 'value.fields-include' = 'EXCEPT_KEY');

@@ -210,7 +210,7 @@ func TestASubjectKeepsItsUnit(t *testing.T) {
 			CREATE TABLE a (t @, list ARRAY<@>) WITH ('connector' = 'kafka', 'topic' = 'a', 'format' = 'json');
 			CREATE TABLE b WITH ('connector' = 'kafka', 'topic' = 'b', 'format' = 'avro-confluent', 'key.fields' = 't',
 			  'key.format' = 'avro-confluent', 'avro-confluent.url' = '`+server.URL()+`') AS SELECT * FROM a`, "@", typeName))
-		const value = `{"t":"1969-12-31 23:59:59.999999","list":["2026-04-07 09:00:00.250900"]}`
+		const value = `{"t":"1969-12-31 23:59:59.999","list":["2026-04-07 09:00:00.250900","1969-12-31 23:59:59.999999"]}`
 		appendAndCommit(t, job, "a", []record.Record{{Value: []byte(value)}})
 
 		r := job.Output("b")[0]

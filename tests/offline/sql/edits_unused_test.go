@@ -78,6 +78,7 @@ func TestANewReaderOfAnExpiringTop1GetsItsStoredRows(t *testing.T) {
 		job.start(script("k, v"))
 		job.sendNoted("0", 11, 13, 22)
 
+		job.dropsState = strings.Contains(now, "SUM") // the topic keeps the rows of the former query
 		warnings, err := job.edit(now)
 		must(t, err)
 		if len(warnings) == 0 {

@@ -40,7 +40,9 @@ func TestSetsContinueAndDelete(t *testing.T) {
 			for i, tier := range "aab" {
 				write(fmt.Sprint("u", i), fmt.Appendf(nil, `{"tier":"%c"}`, tier))
 			}
-			must(t, job.Restart(load(t, "job.sql", tables+strings.Replace(c.query, c.old, c.changed, 1))))
+			edited := load(t, "job.sql", tables+strings.Replace(c.query, c.old, c.changed, 1))
+			edited.DropState = c.changed == "7, 8" // Weir cannot tell that the other list gives the same keys
+			must(t, job.Restart(edited))
 			write("u0", nil)
 			wantTiers(t, job, c.want)
 		})
