@@ -81,7 +81,7 @@ func removal(
 	// if little else changes.
 	case blueprint.SettingsOf(now).FollowRenames:
 		lose("it was removed from the pipeline; if it was renamed, " +
-			"deploy the new name first and the other changes afterwards")
+			"deploy the new name first and the other changes afterwards, and let a renamed table keep its topic")
 	default:
 		lose("it was removed from the pipeline; if it was renamed, "+
 			"add previously: %s to the new operator to keep the state", o.Name)
