@@ -202,7 +202,7 @@ func TestATopicOfFilesChangesOnlyWithoutABacklog(t *testing.T) {
 		!strings.Contains(fmt.Sprint(c.Changes), "topic "+former+" loses its destination") {
 		t.Errorf("the comparison is %+v, %v", c, err)
 	}
-	b.refusedWith("deliver:" + former)
+	_ = b.refusedWith("deliver:" + former)
 
 	if err := os.Remove(b.dir + "/odd=0"); err != nil {
 		t.Fatal(err)

@@ -477,7 +477,7 @@ func TestAFormerOutputIsNotDelivered(t *testing.T) {
 	b.leaveWaiting()
 	b.sink = ""
 	b.edit()
-	b.refusedWith(b.former)
+	_ = b.refusedWith(b.former)
 	b.dropState("deliver:" + b.former)
 	b.runEdited("(20), but its destination does not")
 	b.wantVersions("01", "01")

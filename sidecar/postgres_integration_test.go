@@ -317,7 +317,7 @@ func TestATopicOfADatabaseChangesOnlyWithoutABacklog(t *testing.T) {
 	b.stop()
 	b.db.Query("ALTER TABLE t DROP CONSTRAINT closed")
 	writeTo(b.counts)
-	b.refusedWith("deliver:" + former)
+	_ = b.refusedWith("deliver:" + former)
 
 	// The shutdown delivers the results of the last checkpoint.
 	writeTo(former)

@@ -74,7 +74,7 @@ func (j *Job) PlanUpgrade(ctx context.Context, version string) (u *Upgrade, err 
 		return nil, fmt.Errorf("looking for gaps in the topics of the tables: %w", err)
 	} else if expired != nil {
 		u.Comparison.Refusals = []error{expired}
-		return u, nil
+		return u, nil //nolint:nilerr // a refusal is a result
 	}
 	if u.To.Revision, err = revision.Of(&j.Settings); err != nil {
 		return nil, err

@@ -53,14 +53,14 @@ func (s *Scope) checkConstants(source string, p *Program, variables envref.Varia
 	}
 	tree, err := parser.Parse(source)
 	if err != nil {
-		return nil
+		return nil //nolint:nilerr // the compilation reports it
 	}
 
 	var checked []*expr.Expr
 	for _, text := range sqlTexts(tree.Node) {
 		e, invalid := s.checkSQL(text)
 		if invalid != nil {
-			return nil
+			return nil //nolint:nilerr // the compilation reports it
 		}
 		checked = append(checked, e)
 	}

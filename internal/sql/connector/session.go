@@ -50,8 +50,11 @@ type Session struct {
 	SessionLimits []Setting
 }
 
-// DropNull is the value of Session.OnNull that leaves a row out, and WriteNull the one that writes it.
-const DropNull, WriteNull = "DROP", "IGNORE"
+// These values of Session.OnNull leave a row out, or write it.
+const (
+	DropNull  = "DROP"
+	WriteNull = "IGNORE"
+)
 
 // Forever is the TTL of state that never expires.
 const Forever = "0s"

@@ -192,7 +192,7 @@ func (g *gapGuard) refreshMarks(
 			return err
 		}
 	}
-	return nil
+	return nil //nolint:nilerr // the end of ctx is no failure
 }
 
 // shortestRetention returns the least time for which a compacted input keeps the tombstones that the job needs.
