@@ -50,6 +50,8 @@ var (
 	sinceSeventh = releases[6:]
 	// sinceEighth are the releases with star joins and parked changes.
 	sinceEighth = releases[7:]
+	// sinceNinth are the releases whose lookups take the best row.
+	sinceNinth = releases[8:]
 
 	// outdated are the releases whose plans the working tree converts. An upgrade from one of them
 	// is a new revision, and keeps a savepoint.
@@ -117,7 +119,7 @@ func (r *release) operators() []string {
 func (r *release) scripts() []string {
 	return r.namesOf(
 		file{"defaults", sqlReleases}, file{"settings", sqlReleases}, file{"fourth", sinceFourth}, file{"fifth", sinceFifth},
-		file{"seventh", sinceSeventh}, file{"eighth", sinceEighth},
+		file{"seventh", sinceSeventh}, file{"eighth", sinceEighth}, file{"ninth", sinceNinth},
 	)
 }
 

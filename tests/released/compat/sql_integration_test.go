@@ -20,6 +20,7 @@ func sqlStateKinds(script string) []string {
 		"fifth":    {"stage.order"},
 		"seventh":  {"foreign key join"},
 		"eighth":   {starKind},
+		"ninth":    {}, // a lookup for a stream has no state, and the script covers its plan
 	}
 	if kinds, ok := special[script]; ok {
 		return kinds
