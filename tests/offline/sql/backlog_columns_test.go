@@ -204,6 +204,7 @@ func TestNoLaterEditReadsTheColumnOfSkippedRecords(t *testing.T) {
 			} {
 				t.Run(columns+e.calls+watermark, func(t *testing.T) {
 					j := startBusyBacklog(t, script(columns, "SUM(n) n, 0 x"), 0, 0)
+					j.addsAggregates = true
 					j.deployStalled(script("m, n", "SUM(n) n, SUM(m) x"))
 					j.deployOrCatchUp(script(e.columns, e.calls), e.refusal)
 					j.finish(func(int) string { return strconv.Itoa(busySum) })

@@ -106,7 +106,7 @@ func TestCrashesChangeNoResultOfTheDialect(t *testing.T) {
 				c.sinkKey = "k, n, ts"
 			}
 
-			script := c.onKafka(intoResults)
+			script := writesNulls + c.onKafka(intoResults)
 			if outerJoin.MatchString(script) && sortsByTime.MatchString(script) {
 				script = sourceTopic.ReplaceAllString(script, "$0, 'weir.on_error' = 'drop'")
 			}

@@ -56,7 +56,7 @@ func TestRandomViewsOfJoinsKeepTheirRowsThroughEdits(t *testing.T) {
 			clauses := randomView(job.random)
 			script := func() string {
 				t.Log(clauses)
-				return job.withConnectors(bankScript(siblingTables + strings.Join(clauses, " ")))
+				return job.withConnectors(bankScript(writesNulls + siblingTables + strings.Join(clauses, " ")))
 			}
 			job.start(script())
 			columns, rows := job.omits()

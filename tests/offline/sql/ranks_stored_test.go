@@ -47,7 +47,8 @@ func TestStoredRankingsContinue(t *testing.T) {
 		t.Run(strings.TrimPrefix(path, "testdata/"), func(t *testing.T) {
 			t.Parallel()
 			stored := readRankings(t, path)
-			script, file := rankingOptions(t, "job.sql", stored.Script, 2), rankingOptions(t, "job.yaml", stored.Explained, 3)
+			script := rankingOptions(t, "job.sql", writesNulls+stored.Script, 2) // as the upgrade step says
+			file := rankingOptions(t, "job.yaml", stored.Explained, 3)
 			t.Run("script", func(t *testing.T) { stored.continueAs(t, script, rankingsStored+12) })
 			if strings.Contains(stored.Script, rankingSettings["ttl"]) {
 				t.Run("beyond the TTL", func(t *testing.T) { stored.continueAs(t, script, rankingsEnd) })

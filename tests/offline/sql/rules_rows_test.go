@@ -61,7 +61,7 @@ func TestATableIsNotStoredAgainUnderItsKey(t *testing.T) {
 	for name, settings := range rankingSettings {
 		for seed, clause := range []string{"tables", "versions", "versions", "tables"} {
 			t.Run(fmt.Sprint(name, "/", seed), func(t *testing.T) {
-				script := capturedScript(settings, objectQuery(clause, []string{"own", "sums"}[seed/2]))
+				script := capturedScript(writesNulls+settings, objectQuery(clause, []string{"own", "sums"}[seed/2]))
 				job := runEdited(t, script, script, uint64(seed), true)
 				copies := clause == "versions"
 				if plain := wantRowsWithoutRules(t, job, script); storesCopy(job) != copies || !storesCopy(plain) {

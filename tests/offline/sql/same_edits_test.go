@@ -56,8 +56,10 @@ func startInBacklog(t *testing.T, file, text string) clockedJob {
 
 // backlogEdit is an edit after which the final results equal those of the new pipeline alone.
 type backlogEdit struct {
-	text    string
-	replace []string
+	// addsAggregates passes --accept-nulls.
+	addsAggregates bool
+	text           string
+	replace        []string
 	// refusal is a part of the error while records wait. stream compares all results.
 	refusal string
 	stream  bool
@@ -79,6 +81,7 @@ func (e backlogEdit) check(t *testing.T, file string) {
 		}
 
 		edited.Groups, edited.DropState = groups, strings.Contains(e.text, readerWithTTL)
+		edited.AcceptNulls = e.addsAggregates
 		if e.refusal != "" {
 			j.wantRefusalUntilCaughtUp(edited, e.refusal)
 		} else {
@@ -169,6 +172,7 @@ func TestAnEditInABacklogKeepsTheWaitingRecords(t *testing.T) {
 		"without time": backlogEdits("", ""), "on arrival": backlogEdits(timedSource, ", order: arrival"),
 	} {
 		for name, edit := range edits {
+			edit.addsAggregates = name == "new column" || name == "columns, field"
 			t.Run(form+" "+name, func(t *testing.T) { edit.check(t, "job.yaml") })
 		}
 	}
