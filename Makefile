@@ -5,7 +5,7 @@ GO ?= go
 BIN := bin/weir
 # The version number is in the source, so a build needs no tag. VERSION= gives a build another version.
 VERSION ?=
-PACKAGE_VERSION = $(or $(VERSION),$(shell sed -n 's/^const Number = "\(.*\)"$$/\1/p' internal/app/version/version.go))
+PACKAGE_VERSION = $(or $(VERSION),$(shell sed -n 's/^const Number = "\(.*\)"$$/\1/p' app/version/version.go))
 # The whole hash, and "-dirty" if there are uncommitted changes.
 COMMIT ?= $(shell git describe --always --dirty --abbrev=40 --exclude='*' 2>/dev/null || echo unknown)
 
@@ -63,7 +63,7 @@ AT_ONCE = $(shell n=$$(getconf _NPROCESSORS_ONLN); echo $$((n > 4 ? n : 4)))
 # Packages also spend much of their time in the linker, so two more run at once.
 PACKAGES_AT_ONCE = $(shell echo $$(($(AT_ONCE) + 2)))
 # These start first. They wait or use one core, so the run would otherwise end with idle processors.
-LONGEST := ./sidecar ./internal/app/cli ./tests/virtual/life ./tests/offline/oracle ./tests/offline/sql ./statestore ./checkpoint ./raftcoord ./tests/real/docs ./txsink
+LONGEST := ./sidecar ./app/cli ./tests/virtual/life ./tests/offline/oracle ./tests/offline/sql ./statestore ./checkpoint ./raftcoord ./tests/real/docs ./txsink
 # The tests create and fsync many small files, which costs far less in memory. /dev/shm is used if it
 # lets programs run and has 6 GB free, which leaves room for the files of the build.
 # "make race" and "make integration" use the disk, except in tests/released.
@@ -127,7 +127,7 @@ test-all: ## all tests that need nothing but Go, with all their seeds
 RACE_TEST = CGO_ENABLED=1 $(GO) test -race -tags pebblegozstd -ldflags=-s -p 3 -parallel 3
 # The packages in which goroutines share data, except those with slow tests.
 RACE_PACKAGES := ./txsink ./raftcoord ./consumer ./exchange ./task ./admin ./internal/report/jobstatus ./sidecar/control ./sidecar/coordinator ./sidecar/internal/... \
-	./statestore/lookup ./statestore/multiget ./statestore/internal/... ./topology/internal/verbs/call ./internal/report/observe \
+	./statestore/lookup ./statestore/multiget ./statestore/internal/... ./topology/internal/verbs/call ./observe \
 	./internal/broker/kafka ./internal/remote/peer ./internal/broker/rendezvous ./internal/formats/schema/registry ./internal/remote/service ./internal/remote/tracing \
 	./internal/remote/files/... ./topology/internal/destinations/database/sqlsink ./topology/internal/destinations/service ./internal/remote/store/kafkastore
 # Of the packages with slow tests, each part that has goroutines runs once: whole jobs, the background work of a store, and calls.

@@ -9,7 +9,7 @@ import (
 	"io"
 	"os"
 
-	"github.com/weirstream/weir/internal/app/cli"
+	"github.com/weirstream/weir/app/cli"
 	"github.com/weirstream/weir/internal/remote/custom"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/invoke"

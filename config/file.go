@@ -14,7 +14,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/envref"
 	"github.com/weirstream/weir/internal/formats/textfile"
 	"github.com/weirstream/weir/internal/report/nearest"
-	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/sql/syntax"
 	"github.com/weirstream/weir/topology"
 )
 

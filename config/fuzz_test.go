@@ -9,7 +9,7 @@ import (
 // FuzzPipelineFile looks for files that break the reader: whatever is in a file, it is accepted
 // with a graph or refused with faults that have a line.
 func FuzzPipelineFile(f *testing.F) {
-	for _, file := range []string{"../internal/app/cli/starter.yaml", "testdata/mistakes"} {
+	for _, file := range []string{"../app/cli/starter.yaml", "testdata/mistakes"} {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			f.Fatal(err)

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/remote/secret"
-	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/sql/connector"
 	"github.com/weirstream/weir/topology"
 )
 

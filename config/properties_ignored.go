@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/internal/formats/envref"
-	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/sql/connector"
 )
 
 // Client properties are often copied from a Java program. Some of their values work there, but

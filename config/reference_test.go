@@ -108,7 +108,7 @@ func TestSchema(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, file := range append(files, "../internal/app/cli/starter.yaml") {
+	for _, file := range append(files, "../app/cli/starter.yaml") {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)

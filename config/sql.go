@@ -8,11 +8,11 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/weirstream/weir/internal/sql/check/catalog"
-	"github.com/weirstream/weir/internal/sql/connector"
-	"github.com/weirstream/weir/internal/sql/lower"
-	"github.com/weirstream/weir/internal/sql/syntax"
-	"github.com/weirstream/weir/internal/sql/tabledef"
+	"github.com/weirstream/weir/sql/check/catalog"
+	"github.com/weirstream/weir/sql/connector"
+	"github.com/weirstream/weir/sql/lower"
+	"github.com/weirstream/weir/sql/syntax"
+	"github.com/weirstream/weir/sql/tabledef"
 	"github.com/weirstream/weir/topology"
 )
 

@@ -13,11 +13,11 @@ import (
 	"github.com/weirstream/weir/internal/formats/envref"
 	"github.com/weirstream/weir/internal/formats/schema/registry"
 	"github.com/weirstream/weir/internal/formats/schema/serde"
-	"github.com/weirstream/weir/internal/formats/schema/sqlcolumns"
-	"github.com/weirstream/weir/internal/sql/connector"
-	"github.com/weirstream/weir/internal/sql/lower"
-	"github.com/weirstream/weir/internal/sql/syntax"
-	"github.com/weirstream/weir/internal/sql/tabledef"
+	"github.com/weirstream/weir/sql/connector"
+	"github.com/weirstream/weir/sql/lower"
+	"github.com/weirstream/weir/sql/sqlcolumns"
+	"github.com/weirstream/weir/sql/syntax"
+	"github.com/weirstream/weir/sql/tabledef"
 )
 
 // scriptSchemas finds the columns of a CREATE TABLE that lists none, in the table's schema.

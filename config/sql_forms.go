@@ -3,7 +3,7 @@ package config
 import (
 	"slices"
 
-	"github.com/weirstream/weir/internal/sql/lower"
+	"github.com/weirstream/weir/sql/lower"
 	"github.com/weirstream/weir/topology"
 )
 

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/formats/duration"
-	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/sql/syntax"
 )
 
 // shortenScriptInterval lowers a script's checkpoint interval to one minute, with a warning, if the

@@ -4,8 +4,8 @@ import (
 	"path/filepath"
 
 	"github.com/weirstream/weir/internal/report/jobstatus"
-	"github.com/weirstream/weir/internal/sql/outline"
-	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/sql/outline"
+	"github.com/weirstream/weir/sql/syntax"
 )
 
 // ScriptOutline returns the script as the web page shows it: its statements, each with the sources,

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/internal/formats/envref"
-	"github.com/weirstream/weir/internal/sql/lower"
+	"github.com/weirstream/weir/sql/lower"
 	"github.com/weirstream/weir/topology"
 )
 

@@ -96,7 +96,7 @@ func TestExamplesHaveNoWarnings(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, file := range append(files, "../internal/app/cli/starter.yaml") {
+	for _, file := range append(files, "../app/cli/starter.yaml") {
 		if c, err := Load(Options{File: file}); err != nil || len(c.Warnings) > 0 {
 			t.Errorf("%s: error %v, configuration %+v", file, err, c)
 		}

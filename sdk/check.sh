@@ -29,7 +29,7 @@ node_tools() {
 
 check_python() {
 	python_tools
-	local programs=(deploy/compose examples/velocity internal/app/cli/starters/python)
+	local programs=(deploy/compose examples/velocity app/cli/starters/python)
 	"$venv/bin/ruff" check -q --config sdk/ruff.toml sdk/python tests/bench/counters tests/real/registry "${programs[@]}"
 	"$venv/bin/ruff" format -q --diff --config sdk/ruff.toml sdk/python tests/bench/counters tests/real/registry "${programs[@]}"
 	for program in "${programs[@]}"; do
@@ -85,7 +85,7 @@ trap 'rm -rf "$work"' EXIT
 for part; do
 	echo "== sdk: $part"
 	mkdir "$work/$part"
-	tar -C "$root" -c --exclude=dist --exclude=node_modules package.json LICENSE sdk admin/internal/page deploy/compose examples internal/app/cli/starters tests/bench/counters tests/real/registry |
+	tar -C "$root" -c --exclude=dist --exclude=node_modules package.json LICENSE sdk admin/internal/page deploy/compose examples app/cli/starters tests/bench/counters tests/real/registry |
 		tar -C "$work/$part" -x
 	cd "$work/$part"
 	"check_$part"

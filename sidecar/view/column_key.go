@@ -8,8 +8,8 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/report/scriptnames"
-	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/row"

@@ -7,10 +7,10 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"github.com/weirstream/weir/app/offline"
+	"github.com/weirstream/weir/app/query"
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/app/offline"
-	"github.com/weirstream/weir/internal/app/query"
-	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/sql/syntax"
 )
 
 // TestQueriesInSQL is TestQueries for the views of queries.sql.

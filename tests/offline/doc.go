@@ -12,7 +12,7 @@
 //	imports     which package may import which
 //	style       the rules that golangci-lint cannot check
 //
-// Each test starts its job with Start of package internal/app/offline, which runs the real operators
+// Each test starts its job with Start of package app/offline, which runs the real operators
 // on topics in memory. The job advances only when the test calls it, so a test never sleeps or
 // polls. Commit processes all input and publishes the results:
 //

@@ -10,9 +10,9 @@ import (
 	"github.com/expr-lang/expr/parser"
 
 	"github.com/weirstream/weir/internal/formats/envref"
-	"github.com/weirstream/weir/internal/sql/expr"
-	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sql/expr"
+	"github.com/weirstream/weir/sql/syntax"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/eval/function"
 	"github.com/weirstream/weir/topology/internal/eval/sqleval"

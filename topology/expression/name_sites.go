@@ -6,7 +6,7 @@ import (
 	"github.com/expr-lang/expr/file"
 	"github.com/expr-lang/expr/parser/lexer"
 
-	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/sql/syntax"
 )
 
 // The verb match detects patterns in a sequence of records, so its expressions read several records,

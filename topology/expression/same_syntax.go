@@ -10,10 +10,10 @@ import (
 	"github.com/expr-lang/expr/parser"
 	"github.com/expr-lang/expr/parser/lexer"
 
-	"github.com/weirstream/weir/internal/sql/bind"
-	"github.com/weirstream/weir/internal/sql/expr"
-	"github.com/weirstream/weir/internal/sql/syntax"
-	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/internal/facts/types"
+	"github.com/weirstream/weir/sql/bind"
+	"github.com/weirstream/weir/sql/expr"
+	"github.com/weirstream/weir/sql/syntax"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 )

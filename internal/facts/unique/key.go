@@ -5,7 +5,7 @@ package unique
 import (
 	"strconv"
 
-	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/internal/facts/types"
 )
 
 // Key describes a unique key, or a part of one: a member of a struct or an element of a list. The

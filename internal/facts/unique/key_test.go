@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/internal/facts/types"
 )
 
 var tenths, rounded = types.DecimalOf(5, 1), types.DecimalOf(5, 0)

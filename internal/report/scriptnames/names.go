@@ -10,8 +10,8 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/weirstream/weir/internal/facts/types"
 	"github.com/weirstream/weir/internal/formats/stepname"
-	"github.com/weirstream/weir/internal/sql/types"
 )
 
 // Names describes the steps of a job. It is nil for a job without a script, whose steps keep their names.

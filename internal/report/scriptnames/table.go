@@ -1,6 +1,6 @@
 package scriptnames
 
-import "github.com/weirstream/weir/internal/sql/types"
+import "github.com/weirstream/weir/internal/facts/types"
 
 // Table is a table with a PRIMARY KEY that a script writes. Its sinks know only how the values are
 // stored, and the readers of its rows need the declaration.

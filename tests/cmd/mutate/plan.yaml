@@ -9,7 +9,7 @@ packages:
   - ./topology/internal/runtime/stage
   - ./topology/internal/runtime/window
   # SQL
-  - ./internal/sql/...
+  - ./sql/...
   - ./topology/internal/eval/sqleval
   # Sinks
   - ./topology/internal/connect/encode
@@ -39,11 +39,11 @@ tests:
   - topology/internal/eval/sqleval/*_test.go
   - topology/internal/runtime/stage/*_test.go
   - topology/internal/runtime/window/*_test.go
-  - internal/report/observe/*_test.go
-  - internal/sql/*/*_test.go
-  - internal/sql/check/*/*_test.go
-  - internal/app/pipelinetest/*_test.go
-  - internal/app/query/*_test.go
+  - observe/*_test.go
+  - sql/*/*_test.go
+  - sql/check/*/*_test.go
+  - app/pipelinetest/*_test.go
+  - app/query/*_test.go
   - sidecar/internal/deliver/*_test.go
   - sidecar/internal/deliver/*/*_test.go
   - internal/remote/files/*/*_test.go
@@ -87,10 +87,10 @@ planted:
     after: case r.Value == nil
     insert: ' && !mutant.On($ID)'
   - name: UNION ALL forgets the tombstones of all branches but the last
-    file: internal/sql/lower/query.go
+    file: sql/lower/query.go
     after: s.names...), out.tombstones
     insert: ' && (s.tombstones || !mutant.On($ID))'
   - name: UNION ALL forgets the tombstones of all branches
-    file: internal/sql/lower/query.go
+    file: sql/lower/query.go
     after: out.tombstones || s.tombstones
     insert: ' && !mutant.On($ID)'

@@ -11,7 +11,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/weirstream/weir/internal/app/cli"
+	"github.com/weirstream/weir/app/cli"
 	"github.com/weirstream/weir/tests/history"
 )
 

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/app/offline"
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/app/offline"
 )
 
 func TestCSVTopics(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/app/offline"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )

@@ -3,7 +3,7 @@ package connectors
 import (
 	"testing"
 
-	"github.com/weirstream/weir/internal/app/pipelinetest"
+	"github.com/weirstream/weir/app/pipelinetest"
 )
 
 func TestWeirTestRunsAllThree(t *testing.T) {

@@ -51,7 +51,7 @@ var direction = map[string][]string{
 	"sdk":       {},
 	"sidecar":   {everything},
 	".": {
-		"internal/app/cli", "internal/remote/custom", "internal/remote/viewclient", "internal/formats/typedjson",
+		"app/cli", "internal/remote/custom", "internal/remote/viewclient", "internal/formats/typedjson",
 		"record", "topology",
 	},
 	"cmd":      {everything},
@@ -78,36 +78,36 @@ var leaves = map[string][]string{
 	"internal/formats/inherited":  {"record"},
 	"internal/report/damage":      {"record"},
 	"internal/report/failing":     {"record"},
-	"internal/report/observe":     {"task", "topology"},
+	"observe":                     {"task", "topology"},
 	"internal/tool/verify":        {},
 	"internal/tool/embedded":      {"internal/formats/schema"},
 	"internal/tool/instance":      {},
 	"internal/tool/memstate":      {"record"},
-	"internal/app/offline":        {"record", "topology", "task", "exchange", "internal/tool/memstate"},
+	"app/offline":                 {"record", "topology", "task", "exchange", "internal/tool/memstate"},
 	"internal/broker/scan":        {"record", "internal/broker/kafka"},
-	"internal/app/dlq": {
-		"admin", "record", "topology", "internal/broker/kafka", "internal/broker/scan", "internal/app/recent",
+	"app/dlq": {
+		"admin", "record", "topology", "internal/broker/kafka", "internal/broker/scan", "app/recent",
 	},
-	"internal/app/recent": {
-		"admin", "internal/broker/kafka", "internal/broker/scan", "internal/formats/schema", "internal/app/tail",
+	"app/recent": {
+		"admin", "internal/broker/kafka", "internal/broker/scan", "internal/formats/schema", "app/tail",
 	},
-	"internal/app/tablecheck": {
+	"app/tablecheck": {
 		"record", "topology", "internal/broker/kafka", "internal/broker/scan", "internal/remote/destination",
 	},
-	"internal/app/tail": {"record", "topology", "internal/broker/scan", "internal/formats/schema"},
-	"internal/app/scaffold": {
-		"topology", "config", "internal/broker/scan", "internal/formats/schema", "internal/app/tail",
+	"app/tail": {"record", "topology", "internal/broker/scan", "internal/formats/schema"},
+	"app/scaffold": {
+		"topology", "config", "internal/broker/scan", "internal/formats/schema", "app/tail",
 	},
-	"internal/app/pipelinetest": {
-		"record", "topology", "config", "task", "internal/app/offline", "internal/app/trialschema",
+	"app/pipelinetest": {
+		"record", "topology", "config", "task", "app/offline", "app/trialschema",
 		"internal/contracts/deletion",
 	},
-	"internal/app/query": {
+	"app/query": {
 		"record", "topology", "config", "task", "internal/broker/scan", "internal/formats/schema",
-		"internal/app/offline", "internal/app/scaffold", "internal/app/tail", "internal/remote/fill",
+		"app/offline", "app/scaffold", "app/tail", "internal/remote/fill",
 		"internal/remote/viewclient",
 	},
-	"internal/app/trialschema": {"record", "topology", "config", "internal/tool/embedded", "internal/formats/schema"},
+	"app/trialschema": {"record", "topology", "config", "internal/tool/embedded", "internal/formats/schema"},
 	"internal/remote/destination": {
 		"record", "internal/remote/files", "internal/remote/iceberg", "internal/formats/schema",
 	},
@@ -131,18 +131,18 @@ var leaves = map[string][]string{
 	"internal/remote/peer":       {"internal/report/seldom"},
 	"internal/testhook/planted":  {"record"},
 	"internal/broker/rendezvous": {"internal/broker/kafka"},
-	"internal/app/provision": {
+	"app/provision": {
 		"topology", "internal/broker/kafka", "internal/broker/ledgertopic", "internal/remote/store", "internal/remote/fill",
 	},
-	"internal/app/produce": {"internal/tool/embedded", "internal/broker/kafka", "internal/broker/scan"},
-	"internal/app/generate": {
-		"topology", "internal/app/dev", "internal/tool/embedded", "internal/formats/schema", "internal/app/trialschema",
+	"app/produce": {"internal/tool/embedded", "internal/broker/kafka", "internal/broker/scan"},
+	"app/generate": {
+		"topology", "app/dev", "internal/tool/embedded", "internal/formats/schema", "app/trialschema",
 	},
-	"internal/app/cli":  {everything},
-	"internal/app/demo": {"internal/tool/embedded", "internal/tool/instance", "internal/tool/verify"},
-	"internal/app/dev": {
-		"record", "task", "topology", "internal/report/observe", "internal/tool/embedded", "internal/app/offline",
-		"internal/app/trialschema", "internal/remote/fill",
+	"app/cli":  {everything},
+	"app/demo": {"internal/tool/embedded", "internal/tool/instance", "internal/tool/verify"},
+	"app/dev": {
+		"record", "task", "topology", "observe", "internal/tool/embedded", "app/offline",
+		"app/trialschema", "internal/remote/fill",
 	},
 }
 
@@ -177,22 +177,22 @@ var homes = map[string][]string{
 	"github.com/twmb/franz-go/pkg/kfake":   {"internal/tool/embedded", "tests"},
 	"github.com/twmb/franz-go/pkg/sr":      {"internal/tool/embedded", "internal/formats/schema/registry", "tests"},
 	"github.com/twmb/franz-go/pkg/kerr": {
-		"internal/tool/embedded", "internal/broker/kafka", "internal/broker/scan", "internal/app/dlq",
+		"internal/tool/embedded", "internal/broker/kafka", "internal/broker/scan", "app/dlq",
 		"internal/broker/rendezvous", "sidecar/internal/topics/filling", "tests",
 	},
 	"go.opentelemetry.io": {"tests"},
 	"github.com/aws":      {"internal/broker/kafka", "internal/remote/iceberg/catalog"},
 	// Commands that read and write outside a job need a whole client, which the record path is not.
 	"github.com/twmb/franz-go": {
-		"internal/tool/embedded", "internal/app/produce", "internal/broker/kafka", "internal/broker/scan",
-		"internal/app/dlq", "internal/broker/rendezvous", "sidecar/internal/topics/filling", "examples", "tests",
+		"internal/tool/embedded", "app/produce", "internal/broker/kafka", "internal/broker/scan",
+		"app/dlq", "internal/broker/rendezvous", "sidecar/internal/topics/filling", "examples", "tests",
 	},
 }
 
 const everything = "*"
 
 // app is the top of the program.
-const app = "internal/app"
+const app = "app"
 
 func TestImportDirection(t *testing.T) {
 	found, err := violations(os.DirFS("../../.."))
@@ -212,7 +212,7 @@ func TestViolationsAreNamed(t *testing.T) {
 			module+"internal/words"),
 		"consumer/c_test.go":       source("consumer", module+"tests/kafkatest"),
 		"statestore/s.go":          source("statestore", "github.com/IBM/sarama", module+"statestore/tables"),
-		"sidecar/s.go":             source("sidecar", module+"internal/app/offline"),
+		"sidecar/s.go":             source("sidecar", module+"app/offline"),
 		"task/t.go":                source("task", module+"internal/tool/verify"),
 		"internal/words/w.go":      source("words", module+"record"),
 		"admin/a.go":               source("admin", module+"tests/kafkatest"),
@@ -229,7 +229,7 @@ func TestViolationsAreNamed(t *testing.T) {
 		"pipelines/p.go: package pipelines has no rule: add it to direction",
 		"record/up.go: record may not import barrier",
 		"sidecar/coordinator/s.go: github.com/twmb/franz-go/pkg/kfake belongs to internal/tool/embedded, tests",
-		"sidecar/s.go: sidecar may not import internal/app/offline",
+		"sidecar/s.go: sidecar may not import app/offline",
 		"statestore/s.go: github.com/IBM/sarama belongs to internal/broker/kafka, consumer, txsink, " +
 			"internal/tool/verify, tests",
 		"task/t.go: task may not import internal/tool/verify",

@@ -14,7 +14,7 @@ import (
 var layers = map[string][]string{
 	"topology/internal/": {"eval", "runtime", "connect", "destinations", "verbs", "compile"},
 	"sidecar/internal/":  {"instance", "topics", "monitor", "deliver", "state", "views", "run"},
-	"internal/sql/": {
+	"sql/": {
 		"types", "syntax", "connector", "function", "expr", "bind", "eventtime", "tabledef", "relation", "analysis",
 		"check", "lower", "outline",
 	},

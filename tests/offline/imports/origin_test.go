@@ -61,7 +61,7 @@ func TestWaysToRecognizeSQLAreFound(t *testing.T) {
 		`now.SQLRules > 0`, `len(g.Places) > 0`, `steps.SQL(key) == nil`,
 	} {
 		file := &fstest.MapFile{Data: []byte("package p\nfunc f() { if " + condition + " {} }")}
-		if got := originFaults(t, fstest.MapFS{"task/a.go": file, "internal/sql/a.go": file}); len(got) != 1 {
+		if got := originFaults(t, fstest.MapFS{"task/a.go": file, "sql/a.go": file}); len(got) != 1 {
 			t.Errorf("%s: got %q, want one fault", condition, got)
 		}
 	}
@@ -70,7 +70,7 @@ func TestWaysToRecognizeSQLAreFound(t *testing.T) {
 func originFaults(t *testing.T, tree fs.FS) (faults []string) {
 	hints := []string{"SQL", `sql(`, `sql\(`, `top[`, `top\[`, `"-`, ".Places"} // these are faster than the patterns
 	err := walkSources(tree, func(name string, _ *ast.File) {
-		if within(name, "internal/sql") || within(name, "tests") {
+		if within(name, "sql") || within(name, "tests") {
 			return
 		}
 		text, err := fs.ReadFile(tree, name)

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/weirstream/weir"
-	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/app/offline"
 	"github.com/weirstream/weir/internal/report/jobstatus"
-	"github.com/weirstream/weir/internal/report/observe"
+	"github.com/weirstream/weir/observe"
 	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/tests/servicetest"
 )

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"github.com/weirstream/weir"
+	"github.com/weirstream/weir/app/offline"
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/app/offline"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )

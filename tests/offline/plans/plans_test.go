@@ -13,8 +13,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/app/trialschema"
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/app/trialschema"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/invoke"

@@ -7,7 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/sr"
 
-	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/app/offline"
 	"github.com/weirstream/weir/record"
 )
 

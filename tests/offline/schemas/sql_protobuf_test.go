@@ -12,8 +12,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/sr"
 
+	"github.com/weirstream/weir/app/offline"
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/app/offline"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )

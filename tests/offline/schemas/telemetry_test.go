@@ -8,8 +8,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/weirstream/weir/app/offline"
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/app/offline"
 )
 
 const telemetrySchema = `{"type":"record","name":"reading","fields":[{"name":"sensor","type":"int"},

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/app/offline"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/internal/app/offline"
-	"github.com/weirstream/weir/internal/report/observe"
+	"github.com/weirstream/weir/app/offline"
+	"github.com/weirstream/weir/observe"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/task"
 )

@@ -3,7 +3,7 @@ package sql
 import (
 	"testing"
 
-	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/app/offline"
 )
 
 func TestStoredLookupsContinue(t *testing.T) {

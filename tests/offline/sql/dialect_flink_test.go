@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/internal/app/query"
+	"github.com/weirstream/weir/app/query"
 )
 
 // lookupOptions matches the options of the table that is looked up in processing time. Flink cannot

@@ -11,10 +11,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/app/query"
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/app/query"
-	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/testhook/testrun"
+	"github.com/weirstream/weir/sql/syntax"
 )
 
 const verdictsFile, gapsFile = "testdata/flink/verdicts.json", "testdata/flink/gaps"

@@ -15,8 +15,8 @@ import (
 	"github.com/twmb/franz-go/pkg/sr"
 	"github.com/twmb/franz-go/pkg/sr/srfake"
 
-	"github.com/weirstream/weir/internal/app/offline"
-	"github.com/weirstream/weir/internal/app/query"
+	"github.com/weirstream/weir/app/offline"
+	"github.com/weirstream/weir/app/query"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"

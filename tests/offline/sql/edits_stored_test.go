@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/app/offline"
 )
 
 // The file has a backfill that computes a ranking, and lists the keys of the sink's former table.

@@ -9,8 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/sr"
 	"github.com/twmb/franz-go/pkg/sr/srfake"
 
+	"github.com/weirstream/weir/app/query"
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/app/query"
 	"github.com/weirstream/weir/record"
 )
 

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/internal/app/query"
-	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/app/query"
+	"github.com/weirstream/weir/sql/syntax"
 )
 
 // everydayResult returns the sorted rows of a script over a small table t, or its error.

@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/app/offline"
 )
 
 // The end of the input makes all rows final, at times that are a day ahead of the wall clock.

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/app/offline"
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/app/offline"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/record"
 )

@@ -4,7 +4,7 @@ import (
 	"regexp"
 	"testing"
 
-	"github.com/weirstream/weir/internal/app/pipelinetest"
+	"github.com/weirstream/weir/app/pipelinetest"
 )
 
 func TestFormatsWithWeirTest(t *testing.T) { runTestFile(t, "testdata/formats_test.yaml") }

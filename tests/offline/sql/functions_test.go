@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/internal/app/query"
-	"github.com/weirstream/weir/internal/sql/function"
+	"github.com/weirstream/weir/app/query"
+	"github.com/weirstream/weir/sql/function"
 )
 
 // finalRowsOver returns the result or the error of a query over the table t.

@@ -10,10 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/internal/app/offline"
-	"github.com/weirstream/weir/internal/app/query"
-	"github.com/weirstream/weir/internal/sql/lower"
+	"github.com/weirstream/weir/app/offline"
+	"github.com/weirstream/weir/app/query"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sql/lower"
 )
 
 // These tests run a query twice, with a difference that must not show in its results.

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/internal/app/offline"
-	"github.com/weirstream/weir/internal/app/query"
+	"github.com/weirstream/weir/app/offline"
+	"github.com/weirstream/weir/app/query"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )

@@ -8,8 +8,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/sr/srfake"
 
+	"github.com/weirstream/weir/app/offline"
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/app/offline"
 	"github.com/weirstream/weir/record"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/internal/app/query"
+	"github.com/weirstream/weir/app/query"
 	"github.com/weirstream/weir/record"
 )
 

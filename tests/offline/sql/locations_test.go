@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/internal/app/offline"
-	"github.com/weirstream/weir/internal/report/observe"
+	"github.com/weirstream/weir/app/offline"
 	"github.com/weirstream/weir/internal/testhook/testrun"
+	"github.com/weirstream/weir/observe"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/topology"

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/app/offline"
 )
 
 // Each case sends rows of bank through an operator of the file, and back into SQL. The reference

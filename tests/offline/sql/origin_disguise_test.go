@@ -9,8 +9,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/weirstream/weir/app/query"
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/app/query"
 )
 
 const (

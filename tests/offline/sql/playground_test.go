@@ -7,11 +7,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirstream/weir/app/generate"
+	"github.com/weirstream/weir/app/offline"
+	"github.com/weirstream/weir/app/query"
+	"github.com/weirstream/weir/app/trialschema"
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/app/generate"
-	"github.com/weirstream/weir/internal/app/offline"
-	"github.com/weirstream/weir/internal/app/query"
-	"github.com/weirstream/weir/internal/app/trialschema"
 	"github.com/weirstream/weir/record"
 )
 

@@ -7,8 +7,8 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
-	"github.com/weirstream/weir/internal/app/query"
-	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/app/query"
+	"github.com/weirstream/weir/sql/syntax"
 )
 
 // ask returns the warnings, the output and the error of weir sql. files has the lines of each table.

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/app/query"
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/app/query"
 )
 
 func TestAJoinLimitsARowNumber(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
-	"github.com/weirstream/weir/internal/sql/function"
+	"github.com/weirstream/weir/sql/function"
 )
 
 // checkerFunctions are the functions that package check handles without the table of package function.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
-	"github.com/weirstream/weir/internal/app/query"
+	"github.com/weirstream/weir/app/query"
 )
 
 // The files in recordedQueries have queries with the final rows that Flink gave. The command "both" is

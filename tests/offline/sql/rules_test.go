@@ -10,8 +10,8 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
-	"github.com/weirstream/weir/internal/app/offline"
-	"github.com/weirstream/weir/internal/app/query"
+	"github.com/weirstream/weir/app/offline"
+	"github.com/weirstream/weir/app/query"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/internal/app/query"
+	"github.com/weirstream/weir/app/query"
 )
 
 func TestAComparisonWithTheClockWarnsIfRowsLast(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/app/offline"
 	"github.com/weirstream/weir/record"
 )
 

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/internal/app/query"
+	"github.com/weirstream/weir/app/query"
 )
 
 // recordedTimes has a line for each call of timeJobs: the zone, the call, and Flink's result for each row.

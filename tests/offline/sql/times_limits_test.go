@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/internal/app/query"
+	"github.com/weirstream/weir/app/query"
 )
 
 // The meaning of a column multiplies with each of these views.

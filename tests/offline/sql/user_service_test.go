@@ -13,8 +13,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/weirstream/weir/internal/app/offline"
-	"github.com/weirstream/weir/internal/app/pipelinetest"
+	"github.com/weirstream/weir/app/offline"
+	"github.com/weirstream/weir/app/pipelinetest"
 	"github.com/weirstream/weir/record"
 )
 

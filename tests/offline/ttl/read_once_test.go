@@ -6,11 +6,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirstream/weir/app/offline"
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/app/offline"
-	"github.com/weirstream/weir/internal/sql/lower"
-	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sql/lower"
+	"github.com/weirstream/weir/sql/syntax"
 	"github.com/weirstream/weir/topology"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/internal/app/scaffold"
+	"github.com/weirstream/weir/app/scaffold"
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/broker/scan"
 	"github.com/weirstream/weir/tests/kafkatest"

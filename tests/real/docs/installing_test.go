@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/internal/app/version"
+	"github.com/weirstream/weir/app/version"
 	"github.com/weirstream/weir/tests/ports"
 	"github.com/weirstream/weir/tests/programs"
 	"github.com/weirstream/weir/tests/real/internal/packaging"

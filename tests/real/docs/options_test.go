@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/sql/connector"
-	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/sql/connector"
+	"github.com/weirstream/weir/sql/syntax"
 )
 
 const connectorPages = "docs/connectors/"
@@ -84,7 +84,7 @@ func TestEachOptionIsOnItsConnectorPage(t *testing.T) {
 func connectorWords(t *testing.T) []string {
 	words := map[string]bool{}
 	for name, text := range sources(t, ".go") {
-		if !strings.HasPrefix(name, "internal/sql/connector/") || strings.HasSuffix(name, "_test.go") {
+		if !strings.HasPrefix(name, "sql/connector/") || strings.HasSuffix(name, "_test.go") {
 			continue
 		}
 		for _, literal := range stringLiteral.FindAllString(text, -1) {

@@ -41,7 +41,7 @@
 //
 // The fixtures have it from the next recording on. If older releases cannot run it, start a new
 // script and list that in release.scripts. TestSQLJobsCoverTheLowering fails if the newest release
-// has a statement in internal/sql/lower that no script reaches, and that writes a source, an
+// has a statement in sql/lower that no script reaches, and that writes a source, an
 // operator, a sink or one of their YAML keys. testdata/lowering/unreachable.txt has the exceptions.
 //
 // # Adding a kind of state

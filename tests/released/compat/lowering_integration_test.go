@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-const loweringPackage = "./internal/sql/lower"
+const loweringPackage = "./sql/lower"
 
 // writesPipeline matches the calls with which the lowering writes a step or one of its keys.
 var writesPipeline = regexp.MustCompile(`\.(operator|stateful|add|apply|put|set[A-Za-z]*)\(`)

@@ -17,7 +17,7 @@ import (
 var (
 	root     = testrun.File(".")
 	testdata = testrun.File("tests/released/interfaces/testdata")
-	commands = testrun.File("internal/app/cli")
+	commands = testrun.File("app/cli")
 	everyKey = filepath.Join(testdata, "every_key.yaml")
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir"
-	"github.com/weirstream/weir/internal/app/cli"
+	"github.com/weirstream/weir/app/cli"
 	"github.com/weirstream/weir/tests/released/internal/functions"
 	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/tests/virtual/process"

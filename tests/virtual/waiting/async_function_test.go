@@ -15,7 +15,7 @@ import (
 
 	"github.com/weirstream/weir"
 	"github.com/weirstream/weir/admin"
-	"github.com/weirstream/weir/internal/app/cli"
+	"github.com/weirstream/weir/app/cli"
 	"github.com/weirstream/weir/internal/base/sleep"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/virtual"

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/internal/app/cli/render"
+	"github.com/weirstream/weir/app/cli/render"
 	"github.com/weirstream/weir/internal/remote/service"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar/internal/instance/status"

@@ -6,7 +6,7 @@ import (
 
 	"github.com/weirstream/weir/internal/base/sleep"
 	"github.com/weirstream/weir/internal/report/jobstatus"
-	"github.com/weirstream/weir/internal/report/observe"
+	"github.com/weirstream/weir/observe"
 )
 
 // noticeCheckInterval is how often logNotices looks for new notices.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/weirstream/weir/consumer"
 	"github.com/weirstream/weir/internal/report/jobstatus"
-	"github.com/weirstream/weir/internal/report/observe"
+	"github.com/weirstream/weir/observe"
 	"github.com/weirstream/weir/sidecar/internal/instance/status"
 	"github.com/weirstream/weir/task"
 )

@@ -11,9 +11,9 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/weirstream/weir/app/offline"
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/app/offline"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/internal/app/version"
+	"github.com/weirstream/weir/app/version"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 )
 

@@ -15,7 +15,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/weirstream/weir/internal/app/version"
+	"github.com/weirstream/weir/app/version"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/real/internal/packaging"
 	"github.com/weirstream/weir/tests/tools"

@@ -20,7 +20,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/internal/app/version"
+	"github.com/weirstream/weir/app/version"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/dockerfile"
 	"github.com/weirstream/weir/tests/real/internal/packaging"

@@ -6,7 +6,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/formats/schema/serde"
-	"github.com/weirstream/weir/internal/formats/schema/sqlcolumns"
+	"github.com/weirstream/weir/sql/sqlcolumns"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/steps"
 	"github.com/weirstream/weir/topology/internal/connect/schemas"

@@ -16,7 +16,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/facts/unique"
-	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 	"github.com/weirstream/weir/topology/row"

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/internal/sql/expr"
-	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/internal/facts/types"
+	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/topology/row"
 )
 

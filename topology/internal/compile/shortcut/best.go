@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/weirstream/weir/internal/sql/expr"
-	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/internal/facts/types"
+	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/runtime/skip"
 	"github.com/weirstream/weir/topology/verb"

@@ -3,7 +3,7 @@ package shortcut
 import (
 	"slices"
 
-	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 )
 

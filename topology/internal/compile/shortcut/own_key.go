@@ -3,9 +3,9 @@ package shortcut
 import (
 	"slices"
 
+	"github.com/weirstream/weir/internal/facts/types"
 	"github.com/weirstream/weir/internal/formats/stepname"
-	"github.com/weirstream/weir/internal/sql/expr"
-	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/verbs/join"
 )

@@ -3,8 +3,8 @@ package shortcut
 import (
 	"slices"
 
-	"github.com/weirstream/weir/internal/sql/expr"
-	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/internal/facts/types"
+	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/eval/prune"

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/internal/facts/types"
 )
 
 // An edit from TIMESTAMP(3) to TIMESTAMP(6) changes the type in each expression that reads the

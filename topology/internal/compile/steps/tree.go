@@ -7,7 +7,7 @@ import (
 
 	"github.com/weirstream/weir/internal/contracts/implied"
 	"github.com/weirstream/weir/internal/formats/digest"
-	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/eval/scalar"

@@ -3,9 +3,9 @@ package steps
 import (
 	"fmt"
 
+	"github.com/weirstream/weir/internal/facts/types"
 	"github.com/weirstream/weir/internal/formats/duration"
-	"github.com/weirstream/weir/internal/sql/expr"
-	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/topology/expression"
 )
 

@@ -2,8 +2,8 @@ package views
 
 import (
 	"github.com/weirstream/weir/internal/contracts/viewdef"
+	"github.com/weirstream/weir/internal/facts/types"
 	"github.com/weirstream/weir/internal/formats/schema"
-	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 )
 

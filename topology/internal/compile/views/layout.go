@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/contracts/viewdef"
+	"github.com/weirstream/weir/internal/facts/types"
 	"github.com/weirstream/weir/internal/formats/fixedwidth"
 	"github.com/weirstream/weir/internal/report/scriptnames"
-	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/connect/viewrows"

@@ -11,9 +11,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/app/offline"
+	"github.com/weirstream/weir/app/trialschema"
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/app/offline"
-	"github.com/weirstream/weir/internal/app/trialschema"
 	"github.com/weirstream/weir/internal/contracts/viewdef"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/internal/contracts/viewdef"
-	"github.com/weirstream/weir/internal/sql/lower"
-	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/sql/lower"
+	"github.com/weirstream/weir/sql/syntax"
 	"github.com/weirstream/weir/topology"
 )
 

@@ -3,9 +3,9 @@ package decode
 import (
 	"cmp"
 
+	"github.com/weirstream/weir/internal/facts/types"
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/report/notice"
-	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/connect/csvtext"
 	"github.com/weirstream/weir/topology/internal/connect/schemas"

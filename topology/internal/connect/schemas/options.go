@@ -9,11 +9,11 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/weirstream/weir/internal/facts/types"
 	"github.com/weirstream/weir/internal/formats/fixedwidth"
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/formats/schema/serde"
-	"github.com/weirstream/weir/internal/formats/schema/sqlcolumns"
-	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/sql/sqlcolumns"
 	"github.com/weirstream/weir/topology/internal/eval/sqleval"
 	"github.com/weirstream/weir/topology/internal/runtime/args"
 	"github.com/weirstream/weir/topology/verb"

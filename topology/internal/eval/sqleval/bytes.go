@@ -7,11 +7,11 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/weirstream/weir/internal/facts/types"
 	"github.com/weirstream/weir/internal/formats/fixedwidth"
 	"github.com/weirstream/weir/internal/formats/stablejson"
-	"github.com/weirstream/weir/internal/sql/expr"
-	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/topology/internal/eval/function"
 	"github.com/weirstream/weir/topology/row"
 )

@@ -24,10 +24,10 @@ import (
 	"fmt"
 	"strconv"
 
+	"github.com/weirstream/weir/internal/facts/types"
 	"github.com/weirstream/weir/internal/report/columnerror"
-	"github.com/weirstream/weir/internal/sql/expr"
-	"github.com/weirstream/weir/internal/sql/syntax"
-	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/sql/expr"
+	"github.com/weirstream/weir/sql/syntax"
 	"github.com/weirstream/weir/topology/internal/eval/function"
 	"github.com/weirstream/weir/topology/row"
 )

@@ -10,8 +10,8 @@ import (
 	"unicode"
 	"unicode/utf16"
 
-	"github.com/weirstream/weir/internal/sql/expr"
-	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/internal/facts/types"
+	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/topology/internal/eval/function"
 	"github.com/weirstream/weir/topology/row"
 )

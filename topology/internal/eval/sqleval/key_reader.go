@@ -4,10 +4,10 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/weirstream/weir/internal/facts/types"
 	"github.com/weirstream/weir/internal/formats/lazyjson"
-	"github.com/weirstream/weir/internal/sql/expr"
-	"github.com/weirstream/weir/internal/sql/syntax"
-	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/sql/expr"
+	"github.com/weirstream/weir/sql/syntax"
 	"github.com/weirstream/weir/topology/row"
 )
 

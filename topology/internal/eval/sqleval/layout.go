@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"math"
 
+	"github.com/weirstream/weir/internal/facts/types"
 	"github.com/weirstream/weir/internal/formats/lazyjson"
-	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/internal/eval/decimal"
 	"github.com/weirstream/weir/topology/row"
 )

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/internal/facts/types"
 	"github.com/weirstream/weir/internal/formats/lazyjson"
-	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/row"
 )
 

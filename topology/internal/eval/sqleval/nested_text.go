@@ -1,7 +1,7 @@
 package sqleval
 
 import (
-	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/internal/facts/types"
 	"github.com/weirstream/weir/topology/row"
 )
 

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/facts/types"
 	"github.com/weirstream/weir/internal/formats/zone"
-	"github.com/weirstream/weir/internal/sql/expr"
-	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/topology/row"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/sql/syntax"
 )
 
 // FuzzPatterns gives a text and a pattern to each function that parses a pattern.

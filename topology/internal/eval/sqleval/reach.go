@@ -3,7 +3,7 @@ package sqleval
 import (
 	"slices"
 
-	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/topology/row"
 )
 

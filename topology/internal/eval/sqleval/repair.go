@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/weirstream/weir/internal/facts/types"
 	"github.com/weirstream/weir/internal/formats/lazyjson"
-	"github.com/weirstream/weir/internal/sql/syntax"
-	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/sql/syntax"
 )
 
 // ParseType reads a SQL type such as DECIMAL(10,2).

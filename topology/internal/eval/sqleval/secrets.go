@@ -3,8 +3,8 @@ package sqleval
 import (
 	"slices"
 
-	"github.com/weirstream/weir/internal/sql/expr"
-	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/sql/expr"
+	"github.com/weirstream/weir/sql/syntax"
 	"github.com/weirstream/weir/topology/internal/eval/function"
 )
 

@@ -3,8 +3,8 @@ package sqleval
 import (
 	"slices"
 
-	sqlbind "github.com/weirstream/weir/internal/sql/bind"
-	"github.com/weirstream/weir/internal/sql/expr"
+	sqlbind "github.com/weirstream/weir/sql/bind"
+	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/topology/row"
 )
 

@@ -5,10 +5,10 @@ import (
 	"math"
 	"time"
 
+	"github.com/weirstream/weir/internal/facts/types"
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/schema/logical"
 	"github.com/weirstream/weir/internal/formats/timetext"
-	"github.com/weirstream/weir/internal/sql/types"
 	fast "github.com/weirstream/weir/topology/internal/eval/typed"
 	"github.com/weirstream/weir/topology/row"
 )

@@ -5,9 +5,9 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/weirstream/weir/internal/facts/types"
 	"github.com/weirstream/weir/internal/formats/lazyjson"
-	"github.com/weirstream/weir/internal/sql/expr"
-	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/topology/internal/eval/decimal"
 	"github.com/weirstream/weir/topology/internal/eval/digits"
 	"github.com/weirstream/weir/topology/internal/eval/function"

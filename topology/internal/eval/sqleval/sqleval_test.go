@@ -10,11 +10,11 @@ import (
 	"testing"
 	_ "time/tzdata" // for the examples with zones
 
-	sqlbind "github.com/weirstream/weir/internal/sql/bind"
-	"github.com/weirstream/weir/internal/sql/expr"
-	"github.com/weirstream/weir/internal/sql/function"
-	"github.com/weirstream/weir/internal/sql/syntax"
-	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/internal/facts/types"
+	sqlbind "github.com/weirstream/weir/sql/bind"
+	"github.com/weirstream/weir/sql/expr"
+	"github.com/weirstream/weir/sql/function"
+	"github.com/weirstream/weir/sql/syntax"
 	"github.com/weirstream/weir/topology/row"
 )
 
@@ -165,7 +165,7 @@ func TestAllFunctionsKeepTheirTypes(t *testing.T) {
 	}
 }
 
-const referenceHead = "<!-- Generated from internal/sql/function and sqleval/testdata: " +
+const referenceHead = "<!-- Generated from sql/function and sqleval/testdata: " +
 	"make reference -->\n\n" +
 	"# SQL functions\n\n[SQL](../sql/writing-a-job.md) has these operators and functions. A null argument gives null, " +
 	"unless the table says otherwise.\n" +

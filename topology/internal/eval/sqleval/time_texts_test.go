@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	sqlbind "github.com/weirstream/weir/internal/sql/bind"
-	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/internal/facts/types"
+	sqlbind "github.com/weirstream/weir/sql/bind"
 	"github.com/weirstream/weir/topology/row"
 )
 

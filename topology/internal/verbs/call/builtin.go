@@ -6,8 +6,8 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/weirstream/weir/internal/sql/function"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sql/function"
 	"github.com/weirstream/weir/topology/invoke"
 )
 

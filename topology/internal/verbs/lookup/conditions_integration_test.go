@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/internal/app/query"
-	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/app/query"
 	"github.com/weirstream/weir/internal/testhook/testrun"
+	"github.com/weirstream/weir/sql/syntax"
 	"github.com/weirstream/weir/tests/postgrestest"
 )
 

@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/weirstream/weir/internal/facts/types"
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/formats/timetext"
-	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/internal/eval/decimal"
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 	"github.com/weirstream/weir/topology/internal/eval/sqleval"

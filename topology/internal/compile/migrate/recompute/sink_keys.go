@@ -5,7 +5,7 @@ import (
 
 	"github.com/weirstream/weir/internal/contracts/backfill"
 	"github.com/weirstream/weir/internal/formats/stepname"
-	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/keycover"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/action"

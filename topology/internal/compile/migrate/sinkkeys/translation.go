@@ -7,10 +7,10 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/internal/contracts/backfill"
+	"github.com/weirstream/weir/internal/facts/types"
 	"github.com/weirstream/weir/internal/facts/unique"
-	"github.com/weirstream/weir/internal/sql/expr"
-	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/compile/keycover"
