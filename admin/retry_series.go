@@ -2,9 +2,6 @@ package admin
 
 import "github.com/weirstream/weir/internal/report/jobstatus"
 
-// KeyRetries describes the events of an operator that wait for a retry.
-type KeyRetries = jobstatus.KeyRetries
-
 // keyRetrySeries are the metrics of operators with the option retry. Such an operator keeps a
 // postponed event, and the later events of its key, in the state while other keys go on.
 func keyRetrySeries() []series {

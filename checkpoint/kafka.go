@@ -8,15 +8,6 @@ import (
 	"github.com/weirstream/weir/internal/remote/store/kafkastore"
 )
 
-type (
-	// Kafka is a Store in a compacted Kafka topic.
-	Kafka = kafkastore.Store
-	// KafkaOptions name the topic, and say how its brokers are reached.
-	KafkaOptions = kafkastore.Options
-	// KafkaError is a failure of that topic or of its brokers.
-	KafkaError = kafkastore.Error
-)
-
 // openKafka opens the store in a topic for a job, and creates the topic if it is missing. A job
 // acts on what it reads, so it uses the mode Deciding. A read then first writes a sync record to
 // the topic, which proves that it does not miss the latest changes while a partition leader is

@@ -12,13 +12,6 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-type (
-	// RedriveOptions controls RedriveRejects.
-	RedriveOptions = sqltable.RedriveOptions
-	// RedriveReport counts the rejected records by what RedriveRejects has done with them.
-	RedriveReport = sqltable.RedriveReport
-)
-
 // RedriveRejects tries again to write the records that the target table of a database sink has
 // refused. The sink keeps those in a second table, the table of rejects. The schemas of c must be
 // loaded. The job may be running. With an error, the report still counts the records that were
