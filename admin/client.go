@@ -12,6 +12,8 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+
+	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
 // This file is the client side of the HTTP API, which commands such as weir status use.
@@ -24,18 +26,18 @@ const jobPath = "/api/v1/job"
 // Fetch asks the job whose server listens at address (host:port, or an http or https URL) for its
 // status. ctx should have a deadline. A document of a version that this binary does not know is
 // refused.
-func Fetch(ctx context.Context, client *http.Client, address string) (Status, error) {
+func Fetch(ctx context.Context, client *http.Client, address string) (jobstatus.Status, error) {
 	return askStatus(ctx, client, http.MethodGet, address, jobPath)
 }
 
 // askStatus sends a request whose response is a Status, and checks the schema version.
-func askStatus(ctx context.Context, client *http.Client, method, address, path string) (Status, error) {
-	var s Status
+func askStatus(ctx context.Context, client *http.Client, method, address, path string) (jobstatus.Status, error) {
+	var s jobstatus.Status
 	at, err := ask(ctx, client, method, address, path, &s)
 	if err != nil {
-		return Status{}, err
+		return jobstatus.Status{}, err
 	}
-	return s, known(at, s.SchemaVersion, SchemaVersion)
+	return s, known(at, s.SchemaVersion, jobstatus.SchemaVersion)
 }
 
 // FetchCluster asks the instance at address for its view of the cluster. It fails with a

@@ -44,7 +44,7 @@ func (c *collector) Collect(to chan<- prometheus.Metric) {
 
 	for i, s := range c.table {
 		if s.histograms != nil {
-			s.histograms(&status, func(h Histogram, labels ...string) { to <- histogramMetric(c.descs[i], h, labels) })
+			s.histograms(&status, func(h jobstatus.Histogram, labels ...string) { to <- histogramMetric(c.descs[i], h, labels) })
 			continue
 		}
 		kind := prometheus.GaugeValue
@@ -63,7 +63,7 @@ func (c *collector) Collect(to chan<- prometheus.Metric) {
 
 // histogramMetric converts h, which counts each bucket separately, to the cumulative buckets of
 // Prometheus. The last count of h has no upper bound, and so adds only to the total.
-func histogramMetric(desc *prometheus.Desc, h Histogram, labels []string) prometheus.Metric {
+func histogramMetric(desc *prometheus.Desc, h jobstatus.Histogram, labels []string) prometheus.Metric {
 	buckets, count := map[float64]uint64{}, uint64(0)
 	for i, n := range h.Counts {
 		count += uint64(max(n, 0))
@@ -82,22 +82,22 @@ func histogramMetric(desc *prometheus.Desc, h Histogram, labels []string) promet
 // Items with the same label values become one sample. Its methods return a function for
 // series.read.
 type group[T any] struct {
-	items  func(*Status) []T
+	items  func(*jobstatus.Status) []T
 	labels func(T) []string
 }
 
-func (g group[T]) sum(value func(T) int64) func(*Status, emit) {
+func (g group[T]) sum(value func(T) int64) func(*jobstatus.Status, emit) {
 	return g.reduce(value, func(a, b int64) int64 { return a + b })
 }
 
 // most emits the maximum of each group.
-func (g group[T]) most(value func(T) int64) func(*Status, emit) {
+func (g group[T]) most(value func(T) int64) func(*jobstatus.Status, emit) {
 	return g.reduce(value, func(a, b int64) int64 { return max(a, b) })
 }
 
 // reduce combines the values of each group with the function both, starting from 0.
-func (g group[T]) reduce(value func(T) int64, both func(a, b int64) int64) func(*Status, emit) {
-	return func(s *Status, emit emit) {
+func (g group[T]) reduce(value func(T) int64, both func(a, b int64) int64) func(*jobstatus.Status, emit) {
+	return func(s *jobstatus.Status, emit emit) {
 		values, labels := map[string]int64{}, map[string][]string{}
 		for _, item := range g.items(s) {
 			l := g.labels(item)

@@ -3,14 +3,16 @@ package admin
 import (
 	"maps"
 	"testing"
+
+	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
 func TestDeliveryMetricsCombineThePartitionsOfASink(t *testing.T) {
-	s := Status{Deliveries: []Delivery{
+	s := jobstatus.Status{Deliveries: []jobstatus.Delivery{
 		{Sink: "mail", Lag: 2, Records: 10, Rejected: 2, LeftAlone: 4, BlockedSeconds: 7.5, AgeSeconds: 8},
 	}}
-	s.AddShare(&Status{
-		Deliveries: []Delivery{
+	s.AddShare(&jobstatus.Status{
+		Deliveries: []jobstatus.Delivery{
 			{Sink: "mail", Partition: 1, Lag: 3, Records: 1, Rejected: 1, BlockedSeconds: 4, AgeSeconds: 9},
 		},
 	})

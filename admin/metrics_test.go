@@ -72,12 +72,12 @@ func TestMetricsShowAPreload(t *testing.T) {
 	status := healthy()
 	metrics := func() string { return scrape(t, &Server{opts: Options{Job: jobWith(status), Metrics: NewMetrics()}}) }
 
-	status.Peers = &Peers{}
+	status.Peers = &jobstatus.Peers{}
 	if strings.Contains(metrics(), "weir_preload") {
 		t.Error("an instance without a preload has its metrics")
 	}
 
-	status.Peers.Preload = &Preload{Bytes: 10, MissingBytes: 7}
+	status.Peers.Preload = &jobstatus.Preload{Bytes: 10, MissingBytes: 7}
 	for _, line := range []string{"weir_preload_bytes 10", "weir_preload_missing_bytes 7"} {
 		if !strings.Contains(metrics(), "\n"+line+"\n") {
 			t.Errorf("missing: %s", line)
@@ -86,7 +86,8 @@ func TestMetricsShowAPreload(t *testing.T) {
 }
 
 func TestMetricsBeforeTheFirstCommit(t *testing.T) {
-	body := scrape(t, &Server{opts: Options{Job: jobWith(Status{State: Starting}), Metrics: NewMetrics()}})
+	body := scrape(t, &Server{opts: Options{Job: jobWith(jobstatus.Status{State: jobstatus.Starting}),
+		Metrics: NewMetrics()}})
 	for _, name := range []string{
 		"weir_checkpoint_age_seconds", "weir_checkpoint_committed_id", "weir_transaction_oldest_seconds",
 	} {
@@ -129,7 +130,7 @@ func gather(t *testing.T, g prometheus.Gatherer) []*dto.MetricFamily {
 
 // The number of series must follow the pipeline file, not partitions, subtasks or data.
 func TestCardinalityIsBounded(t *testing.T) {
-	count := func(s Status) int {
+	count := func(s jobstatus.Status) int {
 		n := 0
 		for _, f := range gather(t, registered(jobWith(s))) {
 			n += len(f.GetMetric())
@@ -137,12 +138,12 @@ func TestCardinalityIsBounded(t *testing.T) {
 		return n
 	}
 	small := count(healthy())
-	large := count(with(func(s *Status) {
+	large := count(with(func(s *jobstatus.Status) {
 		for i := range 1000 {
-			s.Sources = append(s.Sources, SourcePartition{Source: "views", Topic: "in", Partition: int32(i)})
-			s.Subtasks = append(s.Subtasks, Subtask{Subtask: i})
-			s.Channels = append(s.Channels, Channel{Edge: "per_page", From: i})
-			s.States = append(s.States, OperatorState{Operator: "per_page", Subtask: i})
+			s.Sources = append(s.Sources, jobstatus.SourcePartition{Source: "views", Topic: "in", Partition: int32(i)})
+			s.Subtasks = append(s.Subtasks, jobstatus.Subtask{Subtask: i})
+			s.Channels = append(s.Channels, jobstatus.Channel{Edge: "per_page", From: i})
+			s.States = append(s.States, jobstatus.OperatorState{Operator: "per_page", Subtask: i})
 			s.Retries[fmt.Sprint(i)] = 1
 		}
 	}))

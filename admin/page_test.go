@@ -6,6 +6,8 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+
+	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
 type secretLetters struct{}
@@ -27,7 +29,7 @@ func TestPageRoutes(t *testing.T) {
 	h := (&Server{opts: Options{
 		Job: jobWith(healthy()), Metrics: NewMetrics(), Token: testToken, DeadLetters: secretLetters{},
 		Sinks:  secretResults{},
-		Script: &Script{SQL: "SELECT 1"},
+		Script: &jobstatus.Script{SQL: "SELECT 1"},
 	}}).handler()
 	for _, c := range []struct {
 		path, token string

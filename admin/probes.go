@@ -21,10 +21,10 @@ const commitGrace = 30 * time.Second
 // With the query views=1, the probe also fails until this instance has loaded the views that the
 // pipeline declares. After the first success it ignores the views: a later load can affect all
 // instances at once, and they would all fail their probes together.
-func (s *Server) probe(check func(*Status) error) http.HandlerFunc {
+func (s *Server) probe(check func(*jobstatus.Status) error) http.HandlerFunc {
 	var passed atomic.Bool
 	plain := s.verdict(check)
-	withViews := s.verdict(func(st *Status) error {
+	withViews := s.verdict(func(st *jobstatus.Status) error {
 		if err := check(st); err != nil || passed.Load() {
 			return err
 		}
@@ -49,8 +49,8 @@ func (s *Server) probe(check func(*Status) error) http.HandlerFunc {
 //
 // A view in the state ViewStarting waits for a committed checkpoint. It counts as pending only
 // while one can be expected soon: during commitGrace, or if the job is ready and so is committing.
-func (s *Server) pendingView(st *Status) string {
-	own := slices.DeleteFunc(slices.Clone(st.Views), func(v View) bool { return v.Instance != st.Instance })
+func (s *Server) pendingView(st *jobstatus.Status) string {
+	own := slices.DeleteFunc(slices.Clone(st.Views), func(v jobstatus.View) bool { return v.Instance != st.Instance })
 	if st.Time.Sub(st.Started) < commitGrace || st.Ready(s.opts.ReadyWithin) == nil {
 		return jobstatus.PendingView(own, jobstatus.ViewLoading, jobstatus.ViewStarting)
 	}

@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/internal/report/brief"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
@@ -15,25 +14,25 @@ func TestProbesWaitOnlyForTheFirstLoadOfViews(t *testing.T) {
 	url := serve(t, job)
 	for i, c := range []struct {
 		path  string
-		job   State
+		job   jobstatus.State
 		up    time.Duration
-		state ViewState
+		state jobstatus.ViewState
 		want  int
 	}{
-		{"/readyz", Running, time.Hour, jobstatus.ViewLoading, 200},
-		{"/readyz?views=0", Running, time.Hour, jobstatus.ViewLoading, 200},
-		{"/readyz?views=1", Recovering, time.Hour, jobstatus.ViewAbsent, 503},
-		{"/readyz?views=1", Running, time.Hour, jobstatus.ViewStarting, 503},
-		{"/readyz?views=1", Running, time.Hour, jobstatus.ViewLoading, 503},
-		{"/readyz?views=1", Running, time.Hour, jobstatus.ViewAbsent, 200},
-		{"/readyz?views=1", Running, time.Hour, jobstatus.ViewLoading, 200},
-		{"/healthz?views=1", Starting, 0, jobstatus.ViewStarting, 503},
-		{"/healthz?views=1", Recovering, time.Hour, jobstatus.ViewLoading, 503},
-		{"/healthz?views=1", Starting, time.Minute, jobstatus.ViewStarting, 200},
+		{"/readyz", jobstatus.Running, time.Hour, jobstatus.ViewLoading, 200},
+		{"/readyz?views=0", jobstatus.Running, time.Hour, jobstatus.ViewLoading, 200},
+		{"/readyz?views=1", jobstatus.Recovering, time.Hour, jobstatus.ViewAbsent, 503},
+		{"/readyz?views=1", jobstatus.Running, time.Hour, jobstatus.ViewStarting, 503},
+		{"/readyz?views=1", jobstatus.Running, time.Hour, jobstatus.ViewLoading, 503},
+		{"/readyz?views=1", jobstatus.Running, time.Hour, jobstatus.ViewAbsent, 200},
+		{"/readyz?views=1", jobstatus.Running, time.Hour, jobstatus.ViewLoading, 200},
+		{"/healthz?views=1", jobstatus.Starting, 0, jobstatus.ViewStarting, 503},
+		{"/healthz?views=1", jobstatus.Recovering, time.Hour, jobstatus.ViewLoading, 503},
+		{"/healthz?views=1", jobstatus.Starting, time.Minute, jobstatus.ViewStarting, 200},
 	} {
 		s := healthy()
 		s.State, s.Started = c.job, time.Now().Add(-c.up)
-		s.Views = []View{
+		s.Views = []jobstatus.View{
 			{Instance: "other", Declared: true, State: jobstatus.ViewLoading},
 			{Instance: s.Instance, State: jobstatus.ViewLoading},
 			{Instance: s.Instance, Declared: true, State: c.state},
@@ -48,13 +47,16 @@ func TestProbesWaitOnlyForTheFirstLoadOfViews(t *testing.T) {
 // briefedJob is a job whose brief differs from its status.
 type briefedJob struct {
 	Job
-	brief.Source
+	brief jobstatus.Status
 }
 
+func (j briefedJob) Brief() jobstatus.Status { return j.brief }
+
 func TestProbesUseTheBriefOfAJob(t *testing.T) {
-	s := &Server{opts: Options{Job: briefedJob{jobWith(Status{State: Recovering}), brief.From(jobWith(healthy()))}}}
+	s := &Server{opts: Options{Job: briefedJob{jobWith(jobstatus.Status{State: jobstatus.Recovering}), healthy()}}}
 	r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/readyz", nil)
-	if probed, shown := s.briefFor(r).State, s.statusFor(r).State; probed != Running || shown != Recovering {
+	if probed, shown := s.briefFor(r).State, s.statusFor(r).State; probed != jobstatus.Running ||
+		shown != jobstatus.Recovering {
 		t.Errorf("the probes see a job that is %s, and the status shows one that is %s", probed, shown)
 	}
 }

@@ -3,14 +3,18 @@ package admin
 import (
 	"strings"
 	"testing"
+
+	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
 func TestWaitingRetriesAreSummedAndJudged(t *testing.T) {
 	for verdict, full := range map[string]bool{"retrying": false, "retries_full": true} {
-		job := jobWith(with(func(s *Status) {
-			*s = Status{State: Running, Checkpoints: s.Checkpoints} // a warning would come first
-			s.AddOperator(Operator{Operator: "p", Retries: &KeyRetries{Keys: 1, Events: 2, Bytes: 30, Scheduled: 4, Full: full}})
-			s.AddOperator(Operator{Operator: "p", Retries: &KeyRetries{Keys: 1, Events: 5, Bytes: 60, Exhausted: 3}})
+		job := jobWith(with(func(s *jobstatus.Status) {
+			*s = jobstatus.Status{State: jobstatus.Running, Checkpoints: s.Checkpoints} // a warning would come first
+			s.AddOperator(jobstatus.Operator{Operator: "p",
+				Retries: &jobstatus.KeyRetries{Keys: 1, Events: 2, Bytes: 30, Scheduled: 4, Full: full}})
+			s.AddOperator(jobstatus.Operator{Operator: "p",
+				Retries: &jobstatus.KeyRetries{Keys: 1, Events: 5, Bytes: 60, Exhausted: 3}})
 		}))
 		body := scrape(t, &Server{opts: Options{Job: job, Metrics: NewMetrics()}})
 

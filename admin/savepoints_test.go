@@ -11,6 +11,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
 // slowStore takes a second for each listing.
@@ -64,10 +66,10 @@ func TestSavepointRequestsShareAListing(t *testing.T) {
 }
 
 func TestSavepointMetrics(t *testing.T) {
-	metrics := func(p *SavepointSchedule) string {
-		return scrape(t, &Server{opts: Options{Job: jobWith(Status{SavepointSchedule: p}), Metrics: NewMetrics()}})
+	metrics := func(p *jobstatus.SavepointSchedule) string {
+		return scrape(t, &Server{opts: Options{Job: jobWith(jobstatus.Status{SavepointSchedule: p}), Metrics: NewMetrics()}})
 	}
-	body := metrics(&SavepointSchedule{IntervalSeconds: 3600, Failures: 2, Active: true, AgeSeconds: 7})
+	body := metrics(&jobstatus.SavepointSchedule{IntervalSeconds: 3600, Failures: 2, Active: true, AgeSeconds: 7})
 	for _, line := range []string{
 		"weir_savepoint_age_seconds 7", "weir_savepoint_interval_seconds 3600", "weir_savepoint_failures_total 2",
 	} {
@@ -75,7 +77,7 @@ func TestSavepointMetrics(t *testing.T) {
 			t.Errorf("missing: %s", line)
 		}
 	}
-	if strings.Contains(metrics(&SavepointSchedule{IntervalSeconds: 3600}), "weir_savepoint_age") {
+	if strings.Contains(metrics(&jobstatus.SavepointSchedule{IntervalSeconds: 3600}), "weir_savepoint_age") {
 		t.Error("a follower reports an age")
 	}
 	if strings.Contains(metrics(nil), "weir_savepoint") {

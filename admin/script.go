@@ -13,5 +13,5 @@ func (s *Server) script(w http.ResponseWriter, r *http.Request) {
 		s.answer(w, nil, refusal)
 		return
 	}
-	s.answer(w, map[string]*Script{"script": s.opts.Script}, nil)
+	s.answer(w, map[string]*jobstatus.Script{"script": s.opts.Script}, nil)
 }

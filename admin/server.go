@@ -57,7 +57,7 @@ type Options struct {
 	// Sinks shows the latest records of sinks. If it is nil, their lists are empty.
 	Sinks SinkReader
 	// Script is nil for a job without SQL.
-	Script *Script
+	Script *jobstatus.Script
 	// Stop starts a graceful shutdown of the job. It is nil if this instance cannot stop the whole
 	// job.
 	Stop func()
@@ -181,7 +181,7 @@ func (s *Server) Run(ctx context.Context) error {
 func (s *Server) handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /healthz", s.probe(jobstatus.Alive))
-	mux.HandleFunc("GET /readyz", s.probe(func(st *Status) error { return st.Ready(s.opts.ReadyWithin) }))
+	mux.HandleFunc("GET /readyz", s.probe(func(st *jobstatus.Status) error { return st.Ready(s.opts.ReadyWithin) }))
 	mux.HandleFunc("GET "+jobPath, s.job)
 	mux.HandleFunc("DELETE "+jobPath, s.stop)
 	mux.HandleFunc("POST "+handoverPath, s.startHandover)
@@ -204,7 +204,7 @@ func (s *Server) handler() http.Handler {
 // function accepts the status, and otherwise with 503 and the error. Both texts also warn of input
 // that retention has deleted or soon will, and the text of a 200 tells if this instance is
 // excluded.
-func (s *Server) verdict(of func(*Status) error) http.HandlerFunc {
+func (s *Server) verdict(of func(*jobstatus.Status) error) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		st := s.briefFor(r)
 		if err := of(&st); err != nil {

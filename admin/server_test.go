@@ -24,50 +24,56 @@ import (
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // fakeJob is a job whose status a test sets.
-type fakeJob struct{ status atomic.Pointer[Status] }
+type fakeJob struct {
+	status atomic.Pointer[jobstatus.Status]
+}
 
-func (j *fakeJob) Status() Status { return *j.status.Load() }
-func (j *fakeJob) Own() Status    { return j.Status() }
+func (j *fakeJob) Status() jobstatus.Status { return *j.status.Load() }
+func (j *fakeJob) Brief() jobstatus.Status  { return j.Status() }
+func (j *fakeJob) Own() jobstatus.Status    { return j.Status() }
 
-func jobWith(s Status) *fakeJob {
+func jobWith(s jobstatus.Status) *fakeJob {
 	j := &fakeJob{}
 	j.status.Store(&s)
 	return j
 }
 
 // healthy is a job in order, with one of everything.
-func healthy() Status {
+func healthy() jobstatus.Status {
 	now := time.Now()
-	return Status{
-		Identity: Identity{Job: "page-views", Instance: "weir-0", Version: "v0.1.0"},
-		State:    Running, Attempt: 2, Started: now.Add(-time.Hour), TransactionTimeoutSeconds: 300,
-		Checkpoints: Checkpoints{
-			Committed: &Committed{ID: 41, Time: now.Add(-time.Second), Manifest: "checkpoint-41/manifest.json"},
-			InProgress: []InProgress{
+	return jobstatus.Status{
+		Identity: jobstatus.Identity{Job: "page-views", Instance: "weir-0", Version: "v0.1.0"},
+		State:    jobstatus.Running, Attempt: 2, Started: now.Add(-time.Hour), TransactionTimeoutSeconds: 300,
+		Checkpoints: jobstatus.Checkpoints{
+			Committed: &jobstatus.Committed{ID: 41, Time: now.Add(-time.Second), Manifest: "checkpoint-41/manifest.json"},
+			InProgress: []jobstatus.InProgress{
 				{ID: 42, Phase: "barrier", Since: now.Add(-100 * time.Millisecond), Acknowledged: []int{1}},
 			},
 			MaxInFlight: 2, IntervalSeconds: 1,
 		},
-		Transactions: []Transaction{{TransactionalID: "page-views-0", ProducerID: 7, Epoch: 3, Since: now.Add(-time.Second)}},
-		Sources: []SourcePartition{
+		Transactions: []jobstatus.Transaction{{TransactionalID: "page-views-0", ProducerID: 7, Epoch: 3,
+			Since: now.Add(-time.Second)}},
+		Sources: []jobstatus.SourcePartition{
 			{Source: "views", Topic: "in", Partition: 0, Position: 90, HighWatermark: 100, Records: 5, Bytes: 50},
 			{Source: "views", Topic: "in", Partition: 1, Position: 100, HighWatermark: 103, Records: 6, Bytes: 60},
 			{Source: "views", Topic: "in", Partition: 2, Position: 100, HighWatermark: -1},
 		},
-		Inputs: []InputRisk{{Source: "views", Topic: "in", LeftSeconds: new(60.0), Level: InputNear},
-			{Savepoint: "v1", Source: "views", Topic: "in", Level: InputGone}},
-		Outputs: []Output{{Output: "counts", Topic: "out", Records: 4, Bytes: 40}},
-		Subtasks: []Subtask{
-			{Subtask: 0, RecordsIn: 5, Prefetch: Buffer{Bytes: 3, LimitBytes: 10}}, {Subtask: 1, RecordsIn: 6},
+		Inputs: []jobstatus.InputRisk{{Source: "views", Topic: "in", LeftSeconds: new(60.0), Level: jobstatus.InputNear},
+			{Savepoint: "v1", Source: "views", Topic: "in", Level: jobstatus.InputGone}},
+		Outputs: []jobstatus.Output{{Output: "counts", Topic: "out", Records: 4, Bytes: 40}},
+		Subtasks: []jobstatus.Subtask{
+			{Subtask: 0, RecordsIn: 5, Prefetch: jobstatus.Buffer{Bytes: 3, LimitBytes: 10}}, {Subtask: 1, RecordsIn: 6},
 		},
-		Channels:  []Channel{{Edge: "per_page", From: 0, To: 1, Buffer: Buffer{Bytes: 9, LimitBytes: 8, Full: true}}},
-		States:    []OperatorState{{Operator: "per_page", Entries: 12, Bytes: 120, DirtyBytes: 7}},
-		Incidents: Incidents{Retries: map[string]int64{"19": 3}, Restarts: map[Cause]int64{CauseKafka: 1}},
+		Channels: []jobstatus.Channel{{Edge: "per_page", From: 0, To: 1,
+			Buffer: jobstatus.Buffer{Bytes: 9, LimitBytes: 8, Full: true}}},
+		States: []jobstatus.OperatorState{{Operator: "per_page", Entries: 12, Bytes: 120, DirtyBytes: 7}},
+		Incidents: jobstatus.Incidents{Retries: map[string]int64{"19": 3},
+			Restarts: map[jobstatus.Cause]int64{jobstatus.CauseKafka: 1}},
 	}
 }
 
 // with returns a healthy job's status after a change.
-func with(change func(*Status)) Status {
+func with(change func(*jobstatus.Status)) jobstatus.Status {
 	s := healthy()
 	change(&s)
 	return s
@@ -102,53 +108,61 @@ func serveServer(t *testing.T, s *Server) string {
 }
 
 func TestHealthAndReadiness(t *testing.T) {
-	committed := func(age time.Duration) *Committed { return &Committed{ID: 41, Time: time.Now().Add(-age)} }
+	committed := func(age time.Duration) *jobstatus.Committed {
+		return &jobstatus.Committed{ID: 41, Time: time.Now().Add(-age)}
+	}
 	cases := []struct {
 		name          string
-		status        Status
+		status        jobstatus.Status
 		health, ready int
 		says          string
 	}{
 		{"in order", healthy(), 200, 200, "ok"},
-		{"starting", with(func(s *Status) { s.State = Starting }), 200, 503, "the job is starting"},
-		{"restarting", with(func(s *Status) { s.State, s.Failures = Recovering, []Failure{{Error: "broker gone"}} }),
+		{"starting", with(func(s *jobstatus.Status) { s.State = jobstatus.Starting }), 200, 503, "the job is starting"},
+		{"restarting", with(func(s *jobstatus.Status) {
+			s.State, s.Failures = jobstatus.Recovering, []jobstatus.Failure{{Error: "broker gone"}}
+		}),
 			200, 503,
 			"the job is recovering: broker gone"},
-		{"draining", with(func(s *Status) { s.State = Draining }), 200, 503, "the job is draining"},
+		{"draining", with(func(s *jobstatus.Status) { s.State = jobstatus.Draining }), 200, 503, "the job is draining"},
 		{
-			"nothing committed", with(func(s *Status) { s.Checkpoints = Checkpoints{} }), 200, 503,
+			"nothing committed", with(func(s *jobstatus.Status) { s.Checkpoints = jobstatus.Checkpoints{} }), 200, 503,
 			"no checkpoint is committed yet",
 		},
-		{"young commit", with(func(s *Status) { s.Checkpoints.Committed = committed(30 * time.Minute) }), 200, 200, "ok"},
-		{"old commit", with(func(s *Status) { s.Checkpoints.Committed = committed(2 * time.Hour) }), 200, 503,
+		{"young commit", with(func(s *jobstatus.Status) { s.Checkpoints.Committed = committed(30 * time.Minute) }),
+			200, 200, "ok"},
+		{"old commit", with(func(s *jobstatus.Status) { s.Checkpoints.Committed = committed(2 * time.Hour) }), 200, 503,
 			"acknowledged by 1 of 2 subtasks"},
-		{"waiting", with(func(s *Status) {
+		{"waiting", with(func(s *jobstatus.Status) {
 			s.Checkpoints.Committed, s.LastRetry =
-				committed(2*time.Hour), &Retry{Time: time.Now(), Error: "topic out has no leader"}
+				committed(2*time.Hour), &jobstatus.Retry{Time: time.Now(), Error: "topic out has no leader"}
 		}), 200, 503, "tried again because of: topic out has no leader"},
-		{"restored", with(func(s *Status) {
-			s.Checkpoints.Committed = &Committed{ID: 41, Time: time.Now(), Restored: true}
+		{"restored", with(func(s *jobstatus.Status) {
+			s.Checkpoints.Committed = &jobstatus.Committed{ID: 41, Time: time.Now(), Restored: true}
 		}), 200, 503,
 			"resumed from checkpoint 41 and has not committed one yet"},
 		{
-			"without its place", with(func(s *Status) { s.Peers = &Peers{Lacks: "it is no member"} }), 200, 503,
+			"without its place",
+			with(func(s *jobstatus.Status) { s.Peers = &jobstatus.Peers{Lacks: "it is no member"} }), 200, 503,
 			"not ready yet: it is no member",
 		},
-		{"with its place", with(func(s *Status) { s.Peers = &Peers{} }), 200, 200, "ok"},
-		{"left out", with(func(s *Status) {
-			s.Peers, s.Members = &Peers{}, []Member{{Instance: s.Instance, Role: RoleSpare, LeftOut: "restart it"}}
+		{"with its place", with(func(s *jobstatus.Status) { s.Peers = &jobstatus.Peers{} }), 200, 200, "ok"},
+		{"left out", with(func(s *jobstatus.Status) {
+			s.Peers, s.Members = &jobstatus.Peers{},
+				[]jobstatus.Member{{Instance: s.Instance, Role: jobstatus.RoleSpare, LeftOut: "restart it"}}
 		}), 200, 200, "ok, but this instance is excluded: restart it"},
-		{"input about to go", with(func(s *Status) { s.Inputs[0].Level = InputUrgent }), 200, 200,
+		{"input about to go", with(func(s *jobstatus.Status) { s.Inputs[0].Level = jobstatus.InputUrgent }), 200, 200,
 			"ok, but retention will delete input of in-0 from offset 0 on before it is processed, in 1m or more: " +
 				"raise the topic's retention.ms"},
-		{"the same, standing still", with(func(s *Status) {
-			s.Checkpoints.Committed, s.Inputs[0].Level = committed(2*time.Hour), InputUrgent
+		{"the same, standing still", with(func(s *jobstatus.Status) {
+			s.Checkpoints.Committed, s.Inputs[0].Level = committed(2*time.Hour), jobstatus.InputUrgent
 		}), 200, 503, "of 2 subtasks; retention will delete input of in-0 from offset 0 on"},
 		{
-			"input gone", with(func(s *Status) { s.Inputs[0].Level = InputGone }), 200, 200,
+			"input gone", with(func(s *jobstatus.Status) { s.Inputs[0].Level = jobstatus.InputGone }), 200, 200,
 			"ok, but retention has deleted input of in-0 from offset 0 on",
 		},
-		{"failed", with(func(s *Status) { s.State, s.Reason = Failed, "topic gone" }), 503, 503, "topic gone"},
+		{"failed", with(func(s *jobstatus.Status) { s.State, s.Reason = jobstatus.Failed, "topic gone" }), 503, 503,
+			"topic gone"},
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
@@ -169,7 +183,7 @@ func TestStatusComesBackThroughTheClient(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if s.SchemaVersion != SchemaVersion || s.Job != "page-views" || s.Checkpoints.Committed.ID != 41 {
+	if s.SchemaVersion != jobstatus.SchemaVersion || s.Job != "page-views" || s.Checkpoints.Committed.ID != 41 {
 		t.Errorf("read back %+v", s)
 	}
 	if s.Sources[0].Lag != 10 || s.Sources[2].Lag != 0 {
@@ -185,9 +199,9 @@ func TestStatusComesBackThroughTheClient(t *testing.T) {
 func TestTimesOfAnotherClock(t *testing.T) {
 	here := time.Now()
 	there := here.Add(-time.Hour)
-	s := Status{
-		Time: there, Checkpoints: Checkpoints{Committed: &Committed{Time: there.Add(-time.Second)}},
-		Members: []Member{{Since: there.Add(-time.Minute)}, {}},
+	s := jobstatus.Status{
+		Time: there, Checkpoints: jobstatus.Checkpoints{Committed: &jobstatus.Committed{Time: there.Add(-time.Second)}},
+		Members: []jobstatus.Member{{Since: there.Add(-time.Minute)}, {}},
 	}
 	s.ByClockHere(here)
 	if !s.Checkpoints.Committed.Time.Equal(here.Add(-time.Second)) ||
@@ -197,7 +211,7 @@ func TestTimesOfAnotherClock(t *testing.T) {
 }
 
 func TestStatusHasNoNullLists(t *testing.T) {
-	_, body := get(t, serve(t, jobWith(Status{State: Starting}))+"/api/v1/job")
+	_, body := get(t, serve(t, jobWith(jobstatus.Status{State: jobstatus.Starting}))+"/api/v1/job")
 	var doc map[string]any
 	if err := json.Unmarshal([]byte(body), &doc); err != nil {
 		t.Fatal(err)
@@ -213,8 +227,9 @@ func TestStatusHasNoNullLists(t *testing.T) {
 
 // A coordinator has no subtasks until it takes some from the workers.
 func TestNestedListsAreNotNull(t *testing.T) {
-	s := Status{State: Starting, Members: []Member{{Role: RoleCoordinator, Preload: &jobstatus.Preload{}}}}
-	s.Checkpoints.InProgress = []InProgress{{}}
+	s := jobstatus.Status{State: jobstatus.Starting,
+		Members: []jobstatus.Member{{Role: jobstatus.RoleCoordinator, Preload: &jobstatus.Preload{}}}}
+	s.Checkpoints.InProgress = []jobstatus.InProgress{{}}
 	_, body := get(t, serve(t, jobWith(s))+"/api/v1/job")
 
 	if lists := regexp.MustCompile(`"(subtasks|acknowledged)":\s*\[\]`).FindAllString(body, -1); len(lists) != 4 {
@@ -289,9 +304,11 @@ func TestServerOnAFreePortUntilItsContextEnds(t *testing.T) {
 // slowJob answers only when it may.
 type slowJob struct{ asked, may chan struct{} }
 
-func (j slowJob) Own() Status { return j.Status() }
+func (j slowJob) Brief() jobstatus.Status { return j.Status() }
 
-func (j slowJob) Status() Status {
+func (j slowJob) Own() jobstatus.Status { return j.Status() }
+
+func (j slowJob) Status() jobstatus.Status {
 	j.asked <- struct{}{}
 	<-j.may
 	return healthy()

@@ -3,30 +3,33 @@ package admin
 import (
 	"strings"
 	"testing"
+
+	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
-func calls(outages ...Outage) Service {
-	return Service{
-		Operator: "totals", Calls: 3, Events: 12, Retries: 1, Failures: map[CallFailure]int64{CallMisconfigured: 2},
-		Outages: outages,
-		Batches: BatchSizes{Bounds: []float64{1}, Counts: []int64{2, 1}},
-		Latency: Histogram{BoundsSeconds: []float64{0.5}, Counts: []int64{3, 0}, SumSeconds: 0.25},
+func calls(outages ...jobstatus.Outage) jobstatus.Service {
+	return jobstatus.Service{
+		Operator: "totals", Calls: 3, Events: 12, Retries: 1,
+		Failures: map[jobstatus.CallFailure]int64{jobstatus.CallMisconfigured: 2},
+		Outages:  outages,
+		Batches:  jobstatus.BatchSizes{Bounds: []float64{1}, Counts: []int64{2, 1}},
+		Latency:  jobstatus.Histogram{BoundsSeconds: []float64{0.5}, Counts: []int64{3, 0}, SumSeconds: 0.25},
 	}
 }
 
 func TestServicesAddUp(t *testing.T) {
-	short := Outage{Instance: "weir-0", Seconds: 2, Kind: CallNotNow, Error: "refused"}
-	long := Outage{Instance: "weir-0", Seconds: 7, Kind: CallMisconfigured, Error: "status 401"}
-	other := Outage{Instance: "weir-1", Seconds: 3, Kind: CallNotNow, Error: "refused"}
+	short := jobstatus.Outage{Instance: "weir-0", Seconds: 2, Kind: jobstatus.CallNotNow, Error: "refused"}
+	long := jobstatus.Outage{Instance: "weir-0", Seconds: 7, Kind: jobstatus.CallMisconfigured, Error: "status 401"}
+	other := jobstatus.Outage{Instance: "weir-1", Seconds: 3, Kind: jobstatus.CallNotNow, Error: "refused"}
 	first := calls(short)
 	s := healthy()
 	s.AddService(first)
 	s.AddService(calls(long))
-	s.AddShare(&Status{Services: []Service{calls(other)}})
+	s.AddShare(&jobstatus.Status{Services: []jobstatus.Service{calls(other)}})
 	if got := s.Services[0].Outages; len(got) != 2 || got[0] != long || got[1] != other {
 		t.Errorf("outages = %v, want the longest of each instance", got)
 	}
-	if first.Failures[CallMisconfigured] != 2 || first.Batches.Counts[0] != 2 || first.Outages[0] != short {
+	if first.Failures[jobstatus.CallMisconfigured] != 2 || first.Batches.Counts[0] != 2 || first.Outages[0] != short {
 		t.Errorf("adding has changed the first part: %+v", first)
 	}
 	body := scrape(t, &Server{opts: Options{Job: jobWith(s), Metrics: NewMetrics()}})

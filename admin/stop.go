@@ -6,6 +6,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
 // This file has both sides of a graceful shutdown over HTTP. The client sends DELETE /api/v1/job
@@ -26,8 +28,8 @@ type farewell struct {
 
 // note is called after a status was sent. It closes told if the status is final and r is a poll of
 // FollowStop. The query parameter tells such a poll from the requests of other clients.
-func (f *farewell) note(r *http.Request, st *Status) {
-	if r.URL.Query().Has(followed) && (st.State == Stopped || st.State == Failed) {
+func (f *farewell) note(r *http.Request, st *jobstatus.Status) {
+	if r.URL.Query().Has(followed) && (st.State == jobstatus.Stopped || st.State == jobstatus.Failed) {
 		f.once.Do(func() { close(f.told) })
 	}
 }
@@ -66,12 +68,12 @@ func (s *Server) stop(w http.ResponseWriter, r *http.Request) {
 
 // StopJob asks the job at address (see Fetch) to shut down gracefully, and returns its current
 // status. It fails with a *ChangeError if the job refuses.
-func StopJob(ctx context.Context, client *http.Client, address string) (Status, error) {
+func StopJob(ctx context.Context, client *http.Client, address string) (jobstatus.Status, error) {
 	return askStatus(ctx, client, http.MethodDelete, address, jobPath)
 }
 
 // FollowStop asks for the status of a job after StopJob. Poll it until the server is gone. The job
 // delays its exit briefly so that the final status can be fetched.
-func FollowStop(ctx context.Context, client *http.Client, address string) (Status, error) {
+func FollowStop(ctx context.Context, client *http.Client, address string) (jobstatus.Status, error) {
 	return askStatus(ctx, client, http.MethodGet, address, jobPath+"?"+followed)
 }

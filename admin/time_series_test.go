@@ -5,18 +5,20 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/report/scriptnames"
 )
 
 // timedJob reads two partitions of orders. Partition 1 is behind.
-func timedJob() Status {
+func timedJob() jobstatus.Status {
 	const noon = 1767268800000 // 2026-01-01T12:00:00Z
-	return Status{
-		Operators: []Operator{{Operator: "hourly", RecordsIn: 1000, Watermark: WatermarkOf(noon)}},
-		Clocks: []SourceClock{{
-			Source: "orders", PartitionCount: 2, Time: &SourceTime{DisorderSeconds: 5},
-			Partitions: []PartitionClock{{Watermark: WatermarkOf(noon + 60_000)}, {Partition: 1, Watermark: WatermarkOf(noon)}},
-			Behind:     Histogram{BoundsSeconds: []float64{0, 5, 30}, Counts: []int64{800, 100, 100, 0}},
+	return jobstatus.Status{
+		Operators: []jobstatus.Operator{{Operator: "hourly", RecordsIn: 1000, Watermark: jobstatus.WatermarkOf(noon)}},
+		Clocks: []jobstatus.SourceClock{{
+			Source: "orders", PartitionCount: 2, Time: &jobstatus.SourceTime{DisorderSeconds: 5},
+			Partitions: []jobstatus.PartitionClock{{Watermark: jobstatus.WatermarkOf(noon + 60_000)},
+				{Partition: 1, Watermark: jobstatus.WatermarkOf(noon)}},
+			Behind: jobstatus.Histogram{BoundsSeconds: []float64{0, 5, 30}, Counts: []int64{800, 100, 100, 0}},
 		}},
 	}
 }
@@ -24,8 +26,8 @@ func timedJob() Status {
 func TestMetricsOfEventTime(t *testing.T) {
 	s := timedJob()
 	s.Clocks[0].Partitions[0].Idle = true
-	s.Operators = append(s.Operators, Operator{Operator: "valid", RecordsOut: 3},
-		Operator{Operator: "early", Watermark: WatermarkOf(math.MinInt64)})
+	s.Operators = append(s.Operators, jobstatus.Operator{Operator: "valid", RecordsOut: 3},
+		jobstatus.Operator{Operator: "early", Watermark: jobstatus.WatermarkOf(math.MinInt64)})
 	body := scrape(t, &Server{opts: Options{Job: jobWith(s), Metrics: NewMetrics()}})
 	for line, want := range map[string]bool{
 		`weir_operator_records_in_total{operator="hourly"} 1000`:               true,
@@ -46,7 +48,7 @@ func TestMetricsOfEventTime(t *testing.T) {
 
 func TestMetricsOfNotices(t *testing.T) {
 	s := timedJob()
-	s.Notices = []Notice{
+	s.Notices = []jobstatus.Notice{
 		{Node: "orders", Cause: "fast_clock", Count: 3}, {Node: "hourly", Cause: "match_cut", Count: 5},
 		{Node: "hourly", Cause: "first_match", Count: 1},
 	}
@@ -65,7 +67,8 @@ func TestMetricsOfNotices(t *testing.T) {
 
 func TestAMetricMapsStepsToViews(t *testing.T) {
 	s := timedJob()
-	s.Operators = append(s.Operators, Operator{Operator: "sums-group", Location: scriptnames.Location{View: "sums"}})
+	s.Operators = append(s.Operators, jobstatus.Operator{Operator: "sums-group",
+		Location: scriptnames.Location{View: "sums"}})
 	body := scrape(t, &Server{opts: Options{Job: jobWith(s), Metrics: NewMetrics()}})
 	const want = `weir_operator_info{operator="sums-group",view="sums"} 1`
 	if !strings.Contains(body, want) || strings.Count(body, "weir_operator_info{") != 1 {

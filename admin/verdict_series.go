@@ -7,7 +7,7 @@ func verdictSeries() []series {
 	return []series{{
 		name: "weir_job_verdict", labels: []string{"verdict"},
 		help: "1 for the verdict that weir status gives, 0 for the others. Every instance reports it for the whole job.",
-		read: func(s *Status, emit emit) {
+		read: func(s *jobstatus.Status, emit emit) {
 			for _, kind := range jobstatus.VerdictKinds() {
 				emit(jobstatus.OneIf(s.Verdict.Kind == kind), string(kind))
 			}
@@ -19,8 +19,8 @@ func verdictSeries() []series {
 // configuration key of the directory, such as state.dir.
 func diskSeries() []series {
 	labels := []string{"setting"}
-	each := func(value func(Disk) float64) func(*Status, emit) {
-		return func(s *Status, emit emit) {
+	each := func(value func(jobstatus.Disk) float64) func(*jobstatus.Status, emit) {
+		return func(s *jobstatus.Status, emit emit) {
 			for _, d := range s.Disks {
 				emit(value(d), d.Setting)
 			}
@@ -31,10 +31,10 @@ func diskSeries() []series {
 		{name: "weir_disk_free_bytes", labels: labels,
 			help: "Free space on the file system of state.dir, checkpoint.store or savepoints.store. " +
 				"Absent for buckets and Kafka.",
-			read: each(func(d Disk) float64 { return float64(d.FreeBytes) })},
+			read: each(func(d jobstatus.Disk) float64 { return float64(d.FreeBytes) })},
 		{name: "weir_disk_size_bytes", labels: labels, help: "Size of that file system.",
-			read: each(func(d Disk) float64 { return float64(d.SizeBytes) })},
+			read: each(func(d jobstatus.Disk) float64 { return float64(d.SizeBytes) })},
 		{name: "weir_disk_low", labels: labels, help: "1 if that file system is almost full or will soon be, else 0.",
-			read: each(func(d Disk) float64 { return jobstatus.OneIf(d.Low) })},
+			read: each(func(d jobstatus.Disk) float64 { return jobstatus.OneIf(d.Low) })},
 	}
 }

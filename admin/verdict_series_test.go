@@ -3,20 +3,25 @@ package admin
 import (
 	"strings"
 	"testing"
+
+	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
 // clusterWorker knows of commits and of other instances only from the status of the whole job.
 type clusterWorker struct{ *fakeJob }
 
-func (clusterWorker) Own() Status {
-	return Status{
-		State: Running, Peers: &Peers{}, Disks: []Disk{{Setting: "state.dir", FreeBytes: 3, SizeBytes: 90, Low: true}},
-		States: []OperatorState{{Operator: "n", StoredBytes: 5, GrowthBytes: -2}, {Operator: "n", StoredBytes: 6}},
+func (w clusterWorker) Brief() jobstatus.Status { return w.Status() }
+
+func (clusterWorker) Own() jobstatus.Status {
+	return jobstatus.Status{
+		State: jobstatus.Running, Peers: &jobstatus.Peers{},
+		Disks:  []jobstatus.Disk{{Setting: "state.dir", FreeBytes: 3, SizeBytes: 90, Low: true}},
+		States: []jobstatus.OperatorState{{Operator: "n", StoredBytes: 5, GrowthBytes: -2}, {Operator: "n", StoredBytes: 6}},
 	}
 }
 
 func TestAWorkerExportsTheVerdictOfTheJobAndItsOwnStorage(t *testing.T) {
-	job := jobWith(with(func(s *Status) { s.Deliveries = []Delivery{{Sink: "db", Error: "refused"}} }))
+	job := jobWith(with(func(s *jobstatus.Status) { s.Deliveries = []jobstatus.Delivery{{Sink: "db", Error: "refused"}} }))
 	body := scrape(t, &Server{opts: Options{Job: clusterWorker{job}, Metrics: NewMetrics()}})
 
 	for _, line := range []string{

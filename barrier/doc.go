@@ -1,8 +1,6 @@
 // Package barrier holds the protocol cores of a job: the alignment of barriers, the coordination of
 // checkpoints and the lifecycle of their transactions.
 //
-// This package is part of Weir's implementation. Programs that embed Weir use package weir.
-//
 // # Pure cores
 //
 // A core is a state machine: an event in, a new state and a list of actions out. There is no

@@ -14,8 +14,8 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Automatic records the savepoint that a job keeps before an edit or a rebuild. It is for Weir's
-// own packages, and is stored as <job>/upgrades/<name of the savepoint>.json.
+// Automatic records the savepoint that a job keeps before an edit or a rebuild. It is stored as
+// <job>/upgrades/<name of the savepoint>.json.
 //
 // At first the savepoint is only this record, which makes Collect keep its checkpoint. The files of
 // the checkpoint are copied into a real savepoint only when the savepoint is first used.

@@ -9,12 +9,12 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/weirstream/weir/internal/remote/store/cloudstore"
+	"github.com/weirstream/weir/internal/remote/store/kafkastore"
 	"github.com/weirstream/weir/internal/remote/store/s3store"
 	"github.com/weirstream/weir/record"
 )
 
-// backend has the operations of a Catalog that depend on the kind of store. They cannot be added to
-// Store, because other modules implement that interface.
+// backend has the operations of a Catalog that depend on the kind of store.
 type backend interface {
 	// createManifest stores a manifest durably. It fails with ErrExists if the name has other
 	// content.
@@ -43,9 +43,9 @@ func backendOf(s Store) backend {
 	switch s := s.(type) {
 	case *Dir:
 		return s
-	case *Kafka:
+	case *kafkastore.Store:
 		return topicBackend{plainBackend{s}, s}
-	case *S3:
+	case *s3store.S3:
 		return bucketBackend{plainBackend{s}, s}
 	case *cloudstore.Store:
 		return cloudBackend{plainBackend{s}, s}
@@ -143,7 +143,7 @@ func (d *Dir) missing(ctx context.Context, folder string, names []string) ([]str
 // listed but has lost some of them.
 type topicBackend struct {
 	plainBackend
-	topic *Kafka
+	topic *kafkastore.Store
 }
 
 func (b topicBackend) removeAll(ctx context.Context, names []string) (int, error) {
@@ -161,7 +161,7 @@ func (b topicBackend) missing(ctx context.Context, _ string, names []string) ([]
 // without asking for its size, and lists the manifests without listing the state files.
 type bucketBackend struct {
 	plainBackend
-	bucket *S3
+	bucket *s3store.S3
 }
 
 func (b bucketBackend) openBlob(ctx context.Context, blob record.Blob) (File, error) {
@@ -198,6 +198,6 @@ func (b cloudBackend) removeAll(ctx context.Context, names []string) (int, error
 // leaves a delete marker there. The server has to skip over those in all later listings, which
 // slows them down.
 func (c *Catalog) Versioned() bool {
-	bucket, ok := c.store.(*S3)
+	bucket, ok := c.store.(*s3store.S3)
 	return ok && s3store.Versioned(bucket)
 }

@@ -1,8 +1,6 @@
 // Package checkpoint keeps checkpoints where they outlive the instances: files in a store, and a
 // manifest for each checkpoint that names them.
 //
-// This package is part of Weir's implementation. Programs that embed Weir use package weir.
-//
 // # Data flow
 //
 //	statestore ── Upload ──▶ Catalog ──▶ Store: <job>/shared/<run>/…                 (state, shared by checkpoints)

@@ -21,7 +21,7 @@ import (
 // RebuildPrefix begins the ID of each rebuild. Lowercase letters and digits follow.
 const RebuildPrefix = "rebuild-"
 
-// HeadStart is the state that weir rebuild has computed beside the job. It is for Weir's own packages.
+// HeadStart is the state that weir rebuild has computed beside the job.
 //
 // Its files are in <job>/shared/<ID of the rebuild>, so that later checkpoints can refer to them. Once its
 // pins have ended, Collect removes those to which no checkpoint refers.

@@ -11,8 +11,8 @@ import (
 // checkpoint carries a record of those changes. A query here is the part of the pipeline that
 // computes one output topic.
 
-// History records the edits and the repairs that a later repair must know of. It is for Weir's own
-// packages. A History is never modified once it is built.
+// History records the edits and the repairs that a later repair must know of. A History is never
+// modified once it is built.
 type History struct {
 	// Tables has a digest of the connector options of each source that is a table.
 	Tables map[string]string `json:"tables,omitempty"`

@@ -12,7 +12,7 @@ import (
 // acts on what it reads, so it uses the mode Deciding. A read then first writes a sync record to
 // the topic, which proves that it does not miss the latest changes while a partition leader is
 // replaced.
-func openKafka(ctx context.Context, o KafkaOptions, logger *slog.Logger) (Store, error) {
+func openKafka(ctx context.Context, o kafkastore.Options, logger *slog.Logger) (Store, error) {
 	s, err := kafkastore.New(o, kafkastore.Deciding)
 	if err != nil {
 		return nil, err
@@ -25,8 +25,8 @@ func openKafka(ctx context.Context, o KafkaOptions, logger *slog.Logger) (Store,
 }
 
 // Kafka returns the catalog's store if that is in Kafka, and nil otherwise.
-func (c *Catalog) Kafka() *Kafka {
-	s, _ := c.store.(*Kafka)
+func (c *Catalog) Kafka() *kafkastore.Store {
+	s, _ := c.store.(*kafkastore.Store)
 	return s
 }
 

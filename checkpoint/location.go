@@ -16,9 +16,9 @@ type Location struct {
 	// Dir is the absolute path of a store on a file system.
 	Dir string
 	// S3 is the store on an S3 server, or nil.
-	S3 *S3Options
+	S3 *s3store.S3Options
 	// Kafka is the store in a topic, or nil.
-	Kafka *KafkaOptions
+	Kafka *kafkastore.Options
 	// Cloud is the store on Google Cloud Storage or in Azure's storage, or nil.
 	Cloud *cloud.Location
 	// OfJob returns the store of another job. It is nil if other jobs have this store too.
@@ -65,7 +65,7 @@ func Open(ctx context.Context, l Location, logger *slog.Logger) (Store, error) {
 	if l.S3 == nil {
 		return NewDir(l.Dir)
 	}
-	s, err := NewS3(*l.S3)
+	s, err := s3store.NewS3(*l.S3)
 	if err != nil {
 		return nil, err
 	}
@@ -103,5 +103,5 @@ func openExisting(l Location, mode kafkastore.Mode) (Store, error) {
 	if l.S3 == nil {
 		return OpenDir(l.Dir)
 	}
-	return NewS3(*l.S3)
+	return s3store.NewS3(*l.S3)
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/remote/store/s3store"
 	"github.com/weirstream/weir/tests/s3test/fakes3"
 	"github.com/weirstream/weir/tests/virtual"
 )
@@ -60,7 +61,7 @@ func TestS3RestartsUploadAfterConflict(t *testing.T) {
 				return true
 			}
 			_, err := store.Create(t.Context(), "job/large", content)
-			var failure *checkpoint.S3Error
+			var failure *s3store.S3Error
 			if retryable := errors.As(err, &failure) && !failure.Refused; retryable != (c.want == nil) ||
 				errors.Is(err, checkpoint.ErrExists) != (c.rivalAt > 0) || (err == nil) != bytes.Equal(c.want, content) {
 				t.Errorf("Create: %v", err)

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/remote/store/s3store"
 )
 
 // mockProviders points every default credential provider at a local mock, so that no provider
@@ -68,7 +69,7 @@ func TestS3ReportsEachCredentialProvider(t *testing.T) {
 			mockProviders(t, c.file, c.container)
 			t.Setenv("AWS_ACCESS_KEY_ID", c.keyID)
 			o := newS3Server(t).options()
-			o.Credentials = checkpoint.S3Credentials{}
+			o.Credentials = s3store.S3Credentials{}
 			_, err := checkpoint.Open(t.Context(), checkpoint.Location{S3: &o}, slog.New(slog.DiscardHandler))
 			text := fmt.Sprint(err)
 			for _, want := range c.want {
@@ -98,9 +99,9 @@ func TestS3UsesTheFirstProviderWithCredentials(t *testing.T) {
 				return false
 			}
 			o := s.options()
-			o.Credentials = checkpoint.S3Credentials{}
+			o.Credentials = s3store.S3Credentials{}
 			if c.profile != "" {
-				o.Credentials = checkpoint.S3Credentials{File: path, Profile: c.profile}
+				o.Credentials = s3store.S3Credentials{File: path, Profile: c.profile}
 			}
 			s.open(t, o)
 		})

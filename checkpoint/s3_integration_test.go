@@ -18,11 +18,12 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/checkpoint/checkpointtest"
+	"github.com/weirstream/weir/internal/remote/store/s3store"
 	"github.com/weirstream/weir/tests/s3test"
 )
 
 // realS3 returns an empty store on a real server.
-func realS3(t *testing.T, url string) *checkpoint.S3 {
+func realS3(t *testing.T, url string) *s3store.S3 {
 	t.Helper()
 	o := realOptions(url)
 	o.Prefix = strings.ReplaceAll(t.Name(), "/", ".")
@@ -30,15 +31,15 @@ func realS3(t *testing.T, url string) *checkpoint.S3 {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s3 := store.(*checkpoint.S3)
+	s3 := store.(*s3store.S3)
 	t.Cleanup(s3.Close)
 	return s3
 }
 
-func realOptions(url string) checkpoint.S3Options {
-	return checkpoint.S3Options{
-		Bucket: s3test.Bucket, Endpoint: url, Addressing: checkpoint.AddressAuto, Silence: 10 * time.Second,
-		Credentials: checkpoint.S3Credentials{AccessKey: s3test.AccessKey, SecretKey: s3test.SecretKey},
+func realOptions(url string) s3store.S3Options {
+	return s3store.S3Options{
+		Bucket: s3test.Bucket, Endpoint: url, Addressing: s3store.AddressAuto, Silence: 10 * time.Second,
+		Credentials: s3store.S3Credentials{AccessKey: s3test.AccessKey, SecretKey: s3test.SecretKey},
 	}
 }
 
@@ -47,10 +48,10 @@ func TestS3OnARealServer(t *testing.T) {
 	checkpointtest.Run(t, func(t *testing.T) checkpoint.Store { return realS3(t, server.URL) })
 	t.Run("large file", func(t *testing.T) { testLargeFile(t, realS3(t, server.URL)) })
 	t.Run("refusals", func(t *testing.T) {
-		for want, change := range map[string]func(*checkpoint.S3Options){
-			"checkpoint.s3.access_key": func(o *checkpoint.S3Options) { o.Credentials.AccessKey = "unknown" },
-			"checkpoint.s3.secret_key": func(o *checkpoint.S3Options) { o.Credentials.SecretKey = "wrong" },
-			"checkpoint.store":         func(o *checkpoint.S3Options) { o.Bucket = "none" },
+		for want, change := range map[string]func(*s3store.S3Options){
+			"checkpoint.s3.access_key": func(o *s3store.S3Options) { o.Credentials.AccessKey = "unknown" },
+			"checkpoint.s3.secret_key": func(o *s3store.S3Options) { o.Credentials.SecretKey = "wrong" },
+			"checkpoint.store":         func(o *s3store.S3Options) { o.Bucket = "none" },
 		} {
 			o := realOptions(server.URL)
 			change(&o)
@@ -69,7 +70,7 @@ func TestS3OnAFailingServer(t *testing.T) {
 	t.Log(proxy.Faults())
 }
 
-func testLargeFile(t *testing.T, store *checkpoint.S3) {
+func testLargeFile(t *testing.T, store *s3store.S3) {
 	path, content := large(t, 3)
 	blob, err := store.CreateFrom(t.Context(), "job/large", path)
 	if err != nil {

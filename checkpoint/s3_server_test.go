@@ -9,6 +9,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/base/tcp"
+	"github.com/weirstream/weir/internal/remote/store/s3store"
 	"github.com/weirstream/weir/tests/s3test/fakes3"
 	"github.com/weirstream/weir/tests/virtual"
 )
@@ -29,22 +30,22 @@ func newS3Server(t testing.TB) *s3Server {
 	return s
 }
 
-func (s *s3Server) options() checkpoint.S3Options {
-	return checkpoint.S3Options{
+func (s *s3Server) options() s3store.S3Options {
+	return s3store.S3Options{
 		Bucket: fakes3.Bucket, Prefix: "some/where", Endpoint: s.URL, Region: "us-east-1",
-		Addressing: checkpoint.AddressPath, Silence: 10 * time.Second, Network: s.network,
-		Credentials: checkpoint.S3Credentials{AccessKey: "key", SecretKey: "secret"},
+		Addressing: s3store.AddressPath, Silence: 10 * time.Second, Network: s.network,
+		Credentials: s3store.S3Credentials{AccessKey: "key", SecretKey: "secret"},
 	}
 }
 
 // open returns the store as a job opens it.
-func (s *s3Server) open(t testing.TB, o checkpoint.S3Options) *checkpoint.S3 {
+func (s *s3Server) open(t testing.TB, o s3store.S3Options) *s3store.S3 {
 	t.Helper()
 	store, err := checkpoint.Open(t.Context(), checkpoint.Location{S3: &o}, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
-	s3 := store.(*checkpoint.S3)
+	s3 := store.(*s3store.S3)
 	t.Cleanup(s3.Close)
 	return s3
 }

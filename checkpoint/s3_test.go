@@ -22,6 +22,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/checkpoint/checkpointtest"
+	"github.com/weirstream/weir/internal/remote/store/s3store"
 	"github.com/weirstream/weir/tests/s3test/fakes3"
 	"github.com/weirstream/weir/tests/virtual"
 )
@@ -196,7 +197,7 @@ func TestS3GivesUpAnUpload(t *testing.T) {
 			}
 			return bad
 		}
-		var refused *checkpoint.S3Error
+		var refused *s3store.S3Error
 		if _, err := store.CreateFrom(t.Context(), "job/large", path); !errors.As(err, &refused) || !refused.Refused {
 			t.Errorf("a part was refused: %v", err)
 		}
@@ -259,7 +260,7 @@ func TestS3Refusals(t *testing.T) {
 	}
 }
 
-func refusedAtStart(t *testing.T, o checkpoint.S3Options, want string) {
+func refusedAtStart(t *testing.T, o s3store.S3Options, want string) {
 	t.Helper()
 	_, err := checkpoint.Open(t.Context(), checkpoint.Location{S3: &o}, slog.New(slog.DiscardHandler))
 	if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "\n") {
@@ -277,7 +278,7 @@ func TestS3TakesNewKeys(t *testing.T) {
 	}
 	file := filepath.Join(t.TempDir(), "credentials")
 	o := s.options()
-	o.Credentials = checkpoint.S3Credentials{File: file}
+	o.Credentials = s3store.S3Credentials{File: file}
 	var store checkpoint.Store
 	for i, key := range []string{"old", "new"} {
 		if err := os.WriteFile(file, []byte("[default]\naws_access_key_id = "+key+"\naws_secret_access_key = b\n"),
@@ -385,13 +386,13 @@ func TestS3Encryption(t *testing.T) {
 		const kind, key = "X-Amz-Server-Side-Encryption", "X-Amz-Server-Side-Encryption-Aws-Kms-Key-Id"
 		path, _ := large(t, 2)
 		for _, c := range []struct {
-			encryption checkpoint.Encryption
+			encryption s3store.Encryption
 			key        string
 			want       []string
 		}{
-			{checkpoint.EncryptNone, "", []string{"", ""}},
-			{checkpoint.EncryptAES, "", []string{"AES256", ""}},
-			{checkpoint.EncryptKMS, "k1", []string{"aws:kms", "k1"}},
+			{s3store.EncryptNone, "", []string{"", ""}},
+			{s3store.EncryptAES, "", []string{"AES256", ""}},
+			{s3store.EncryptKMS, "k1", []string{"aws:kms", "k1"}},
 		} {
 			s := newS3Server(t)
 			o := s.options()

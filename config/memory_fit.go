@@ -38,8 +38,7 @@ func (c *Config) yieldingBuffers() []yieldingBuffer {
 
 // Within returns a copy of c whose parallelism and buffers are fitted to a memory limit, which is 0
 // for none. It changes only values that the user has not set. It never chooses the parallelism in a
-// cluster, where all instances must be configured with the same one. It is exported for Weir's own
-// commands, not for programs that embed Weir.
+// cluster, where all instances must be configured with the same one.
 func (c *Config) Within(limit Size) *Config {
 	fitted := *c
 	if c.Graph == nil {
@@ -151,9 +150,8 @@ func (c *Config) fits(limit Size) bool {
 // services.
 const fewSubtasks = 4
 
-// UsefulSubtasks returns an upper bound for the default parallelism of a job: the partition count
-// of its largest topic, but at least fewSubtasks. It is exported for Weir's own commands, not for
-// programs that embed Weir.
+// UsefulSubtasks returns an upper bound for the default parallelism of a job: the partition count of
+// its largest topic, but at least fewSubtasks.
 func UsefulSubtasks(partitions topology.Partitions) int {
 	useful := fewSubtasks
 	for _, count := range partitions {

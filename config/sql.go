@@ -78,8 +78,7 @@ func (s *script) nullFilters() []string {
 	return s.pipeline.NullFilters
 }
 
-// ScriptTable returns the SQL table that a source reads, or nil without a script. It is for Weir's
-// commands.
+// ScriptTable returns the SQL table that a source reads, or nil without a script.
 func (c *Config) ScriptTable(source string) *tabledef.Table {
 	if c.doc == nil || c.doc.script == nil {
 		return nil
@@ -93,8 +92,7 @@ func (c *Config) ScriptTable(source string) *tabledef.Table {
 	return nil
 }
 
-// ScriptUpserts returns the names of the sinks whose SQL tables have a PRIMARY KEY. It is for Weir's
-// commands.
+// ScriptUpserts returns the names of the sinks whose SQL tables have a PRIMARY KEY.
 func (c *Config) ScriptUpserts() []string {
 	return slices.Clone(c.Spec.Upserts)
 }

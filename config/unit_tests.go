@@ -26,8 +26,7 @@ type TestOptions struct {
 }
 
 // LoadForTest prepares a pipeline file for weir test. A test connects to no real broker, store or
-// destination, so the environment variables in their addresses need not be set. LoadForTest is
-// exported only for Weir's own commands.
+// destination, so the environment variables in their addresses need not be set.
 func LoadForTest(file string, o TestOptions) (*Local, error) {
 	text, err := readFile(file)
 	if err != nil {
@@ -94,8 +93,7 @@ func nodesAt(n *yaml.Node, path string) (found []*yaml.Node) {
 	return found
 }
 
-// ScriptViews returns the names of the views of a script. It is exported only for Weir's own
-// commands.
+// ScriptViews returns the names of the views of a script.
 func (c *Config) ScriptViews() []string {
 	if c.doc == nil || c.doc.script == nil {
 		return nil

@@ -1,8 +1,6 @@
 // Package consumer reads topics: fetch loops, one for each broker, that hand record batches to the
 // subtasks owning the partitions.
 //
-// This package is part of Weir's implementation. Programs that embed Weir use package weir.
-//
 // # Data flow
 //
 // New resolves where every partition starts. Run keeps a fetcher goroutine for each broker that

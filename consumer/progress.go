@@ -2,7 +2,6 @@ package consumer
 
 import (
 	"context"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -139,20 +138,6 @@ func (l *Lane) End(at record.SourcePartition) (offset int64, known bool) {
 		return 0, false
 	}
 	return p.progress.end.Load(), true
-}
-
-// AtEnd reports whether the last fetch of each partition has reached its end, and the subtasks have
-// released all records. Any goroutine may call it.
-func (c *Consumer) AtEnd() bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return !slices.ContainsFunc(c.mu.parts, func(p *partition) bool {
-		last := p.progress.caughtUp.Load()
-		// The partition is not at its end if it is paused or rewinding, if no fetch has found its
-		// present end, or if its lane has records that are not polled or not released.
-		return p.flow.stopped() || last == nil || last.overtaken ||
-			p.progress.unpolled.Load() > 0 || p.lane.bytes.Load() > 0
-	})
 }
 
 // partition returns a partition of the lane, or nil if it has no start offset yet.

@@ -1,7 +1,5 @@
 // Package exchange moves batches and barriers between subtasks, in order and with bounded memory.
 //
-// This package is part of Weir's implementation. Programs that embed Weir use package weir.
-//
 // A Channel leads from one subtask to another and has one sender and one receiver. Neither ever
 // blocks. The sender checks Full before it takes on work whose results go into the channel, and the
 // receiver polls. Each side is woken when it can continue. Barriers share the queue with batches,

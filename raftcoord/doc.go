@@ -2,8 +2,6 @@
 // coordination state: who the members are, which attempt runs, which checkpoints are prepared and
 // committed.
 //
-// This package is part of Weir's implementation. Programs that embed Weir use package weir.
-//
 // Exactly-once processing does not depend on this package. Kafka fences the transactions of a
 // former attempt, and the commit records in the ledger topic tell which checkpoints are committed.
 // Two coordinators, a lost log or a wiped disk delay a job and never change its results. Raft

@@ -28,8 +28,6 @@ type Front struct {
 	// Reached is a wall-clock time. The job has read all records that the partitions of a table had
 	// at that time. Only the step that stores the table uses it, and passes on EndOfTime.
 	Reached int64
-	// Deprecated: Lags is always zero.
-	Lags Lags
 }
 
 // Initial is the due time for the rows that a table without event time already has when the job first

@@ -1,7 +1,5 @@
 // Package sdk holds the source of the Python and TypeScript SDKs. No registry has them, so weir init
 // copies them into a new service.
-//
-// This package is part of Weir's implementation. Programs that embed Weir use package weir.
 package sdk
 
 import "embed"

@@ -10,7 +10,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/barrier"
 	"github.com/weirstream/weir/internal/formats/readmark"
 	"github.com/weirstream/weir/internal/report/jobstatus"
@@ -299,7 +298,7 @@ func (a *attempt) close() {
 
 // started is called when an attempt starts to process.
 func (a *attempt) started() {
-	a.status.SetState(admin.Running, "")
+	a.status.SetState(jobstatus.Running, "")
 	a.settings.Logger.Info("processing", "job", a.settings.Job, "attempt", a.Number, "checkpoint", a.Base.Checkpoint,
 		"subtasks", a.Plan.Subtasks,
 		"resolved_in", a.took.resolve.Round(time.Millisecond), "assigned_in", a.took.assign.Round(time.Millisecond),

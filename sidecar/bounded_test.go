@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/weirstream/weir"
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/sidecar/internal/topics/bounded"
 	"github.com/weirstream/weir/statestore"
@@ -129,7 +129,7 @@ func TestTheStatusOfABoundedRunNamesAnOpenTransactionAndNoLaterLag(t *testing.T)
 		b.awaitPhase(b.job, "reading")
 		b.e.Produce(b.in, keyedText(0, "k", "later"))
 		b.e.Until("the wait for the transaction", func(context.Context) error {
-			waits := func(p admin.SourcePartition) bool { return p.TransactionWaitSeconds > 0 && p.HighWatermark == 1 }
+			waits := func(p jobstatus.SourcePartition) bool { return p.TransactionWaitSeconds > 0 && p.HighWatermark == 1 }
 			if s := b.job.Status(); !slices.ContainsFunc(s.Sources, waits) {
 				return fmt.Errorf("sources %+v", s.Sources)
 			}
@@ -237,7 +237,7 @@ sinks:
 		m.settings.Graph, m.settings.Until, m.settings.Checkpoint.Alignment.Unaligned = graph, "end", true
 	}
 	g.startAll()
-	first := g.role(admin.RoleCoordinator)
+	first := g.role(jobstatus.RoleCoordinator)
 	g.awaitPhase(first.job, "reading")
 	first.crash()
 	open.Commit()

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/remote/store/s3store"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/virtual"
@@ -62,9 +63,9 @@ func TestAFailingCleanupShowsUntilItWorks(t *testing.T) {
 		var bucket guardedBucket
 		server := virtual.Serve(t, &bucket)
 		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory)
-		b.settings.Checkpoint.Store = checkpoint.Location{S3: &checkpoint.S3Options{
+		b.settings.Checkpoint.Store = checkpoint.Location{S3: &s3store.S3Options{
 			Bucket: "bucket", Endpoint: server.URL, Region: "test-1", Silence: time.Minute, Network: virtual.NetworkOf(t),
-			Credentials: checkpoint.S3Credentials{AccessKey: "key", SecretKey: "secret"},
+			Credentials: s3store.S3Credentials{AccessKey: "key", SecretKey: "secret"},
 		}}
 		b.start()
 		for _, failing := range []bool{true, false} {
@@ -103,9 +104,9 @@ func TestAVersionedBucketIsListedSeldom(t *testing.T) {
 			bucket.ServeHTTP(w, r)
 		}))
 		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory)
-		b.settings.Checkpoint.Store = checkpoint.Location{S3: &checkpoint.S3Options{
+		b.settings.Checkpoint.Store = checkpoint.Location{S3: &s3store.S3Options{
 			Bucket: "bucket", Endpoint: server.URL, Region: "test-1", Silence: time.Minute, Network: virtual.NetworkOf(t),
-			Credentials: checkpoint.S3Credentials{AccessKey: "key", SecretKey: "secret"},
+			Credentials: s3store.S3Credentials{AccessKey: "key", SecretKey: "secret"},
 		}}
 
 		began := time.Now()

@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
@@ -129,14 +130,14 @@ func (g *ensemble) startAll() {
 }
 
 // role waits until the instances that run agree on who does what, and returns the first with a role.
-func (g *ensemble) role(role admin.Role) (found *instance) {
+func (g *ensemble) role(role jobstatus.Role) (found *instance) {
 	g.t.Helper()
 	g.e.Until(fmt.Sprintf("every instance sees all of them, one as %s", role), func(context.Context) error {
 		found = nil
 		running := slices.DeleteFunc(slices.Clone(g.members), func(m *instance) bool { return m.job == nil })
 		for _, m := range running {
 			s := m.job.Status()
-			if s.State != admin.Running || len(s.Members) != len(running) {
+			if s.State != jobstatus.Running || len(s.Members) != len(running) {
 				return fmt.Errorf("%s is %s (%s) and sees %v", m.settings.Instance, s.State, s.Reason, s.Members)
 			}
 			for _, seen := range s.Members {
@@ -159,7 +160,7 @@ func acceptCluster(t *testing.T, e *kafkatest.Endpoint, subtasks int) {
 	g.produce(500)
 	g.startAll()
 	g.awaitCopies()
-	for _, role := range []admin.Role{admin.RoleCoordinator, admin.RoleWorker} {
+	for _, role := range []jobstatus.Role{jobstatus.RoleCoordinator, jobstatus.RoleWorker} {
 		m := g.role(role)
 		t.Logf("%s, %s, crashes", m.settings.Instance, role)
 		m.crash()
@@ -187,14 +188,15 @@ func TestAStopSaysWhatBecameOfTheWork(t *testing.T) {
 		g.produce(100)
 		g.startAll()
 		g.awaitCopies()
-		worker := g.role(admin.RoleWorker)
+		worker := g.role(jobstatus.RoleWorker)
 		job := worker.job
 		worker.stop()
 		if got := job.Ending(); got != "a checkpoint is committed, and the other instances continue" {
 			t.Errorf("a worker has stopped: %s", got)
 		}
-		last := g.role(admin.RoleCoordinator) // as a worker it could still be elected, by the vote of a coordinator that ends
-		g.role(admin.RoleWorker).crash()
+		// As a worker it could still be elected, by the vote of a coordinator that ends.
+		last := g.role(jobstatus.RoleCoordinator)
+		g.role(jobstatus.RoleWorker).crash()
 		last.cluster("there is no leader", func(c admin.Cluster) bool { return c.Leader == "" })
 		g.e.Until("the last one knows that it is alone", func(context.Context) error {
 			if last.job.Status().Peers.Coordinates {
@@ -218,7 +220,7 @@ func TestAStopLeavesTheWorkToOthersThoughOneIsLost(t *testing.T) {
 		g.produce(100)
 		g.startAll()
 		g.awaitCopies()
-		coordinator, worker := g.role(admin.RoleCoordinator), g.role(admin.RoleWorker)
+		coordinator, worker := g.role(jobstatus.RoleCoordinator), g.role(jobstatus.RoleWorker)
 		committing, lost := make(chan struct{}, 100), make(chan struct{})
 		fake.ControlKey(int16(kmsg.EndTxn), func(kmsg.Request) (kmsg.Response, error, bool) {
 			fake.KeepControl()
@@ -255,7 +257,7 @@ func TestAStoreOfItsOwnEndsAnInstance(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3).steady()
 		g.startAll()
-		worker := g.role(admin.RoleWorker)
+		worker := g.role(jobstatus.RoleWorker)
 		worker.stop()
 		worker.settings.Checkpoint.Store.Dir = t.TempDir()
 		worker.start()
@@ -274,7 +276,7 @@ func TestBrokersOfAnotherClusterEndAnInstance(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3).steady()
 		g.startAll()
-		worker := g.role(admin.RoleWorker)
+		worker := g.role(jobstatus.RoleWorker)
 		worker.stop()
 		staging := kafkatest.Fake(t, kfake.ClusterID("staging"))
 		for topic, partitions := range map[string]int{g.in: 4, g.counts: 4, g.copies: 2} {
@@ -297,7 +299,7 @@ func TestAnInstanceThatCannotKeepStateIsLeftOut(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3).steady()
 		g.startAll()
-		worker := g.role(admin.RoleWorker)
+		worker := g.role(jobstatus.RoleWorker)
 		worker.stop()
 		folder := filepath.Join(worker.settings.State.Dir, worker.settings.Job, "count")
 		if err := errors.Join(os.RemoveAll(folder), os.WriteFile(folder, nil, 0o600)); err != nil {
@@ -336,7 +338,7 @@ func TestSubtasksThatWriteToABrokerAreTogether(t *testing.T) {
 			}
 		}
 		g.startAll()
-		g.role(admin.RoleCoordinator)
+		g.role(jobstatus.RoleCoordinator)
 		for _, m := range g.members[0].job.Status().Members {
 			if !slices.Equal(m.Subtasks, []int{0, 1}) && !slices.Equal(m.Subtasks, []int{2, 3}) {
 				t.Errorf("%s runs %v: both instances write to both brokers", m.Instance, m.Subtasks)
@@ -347,7 +349,7 @@ func TestSubtasksThatWriteToABrokerAreTogether(t *testing.T) {
 }
 
 // ready waits until /readyz would say that the next instance may be restarted, and returns the job as m saw it then.
-func (m *instance) ready() (s admin.Status) {
+func (m *instance) ready() (s jobstatus.Status) {
 	m.e.t.Helper()
 	m.e.e.Until(m.settings.Instance+" is ready", func(context.Context) error {
 		s = m.job.Status()
@@ -357,8 +359,8 @@ func (m *instance) ready() (s admin.Status) {
 }
 
 // place is what m is in a picture of the job.
-func (m *instance) place(s admin.Status) admin.Member {
-	i := slices.IndexFunc(s.Members, func(of admin.Member) bool { return of.Instance == m.settings.Instance })
+func (m *instance) place(s jobstatus.Status) jobstatus.Member {
+	i := slices.IndexFunc(s.Members, func(of jobstatus.Member) bool { return of.Instance == m.settings.Instance })
 	if i < 0 {
 		m.e.t.Fatalf("%s is not among %v", m.settings.Instance, s.Members)
 	}
@@ -402,12 +404,12 @@ func TestASpareIsReady(t *testing.T) {
 			m.settings.Cluster.JoinAtOnce = false
 		}
 		g.startAll()
-		worker := g.role(admin.RoleWorker)
+		worker := g.role(jobstatus.RoleWorker)
 		worker.stop()
-		g.role(admin.RoleWorker) // the others go on without it: it would get its place back before that
+		g.role(jobstatus.RoleWorker) // the others go on without it: it would get its place back before that
 		worker.start()
 		s := worker.ready()
-		if own := worker.place(s); own.Role != admin.RoleSpare || s.Checkpoints.Committed.Time.Before(own.Since) {
+		if own := worker.place(s); own.Role != jobstatus.RoleSpare || s.Checkpoints.Committed.Time.Before(own.Since) {
 			t.Errorf("ready as %s since %v, with a commit at %v", own.Role, own.Since, s.Checkpoints.Committed.Time)
 		}
 	})
@@ -430,7 +432,7 @@ func TestAnErrorThatAnOperatorDecidesEndsAllInstances(t *testing.T) {
 			m.settings.Graph = graph
 		}
 		g.startAll()
-		g.role(admin.RoleCoordinator)
+		g.role(jobstatus.RoleCoordinator)
 		g.e.Produce(g.in, kafkatest.Record{Partition: 2, Value: []byte("no JSON")})
 		for _, m := range g.members {
 			err := <-m.done

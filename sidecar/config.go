@@ -14,6 +14,8 @@ import (
 	"github.com/weirstream/weir/internal/remote/peer"
 	"github.com/weirstream/weir/internal/remote/secret"
 	"github.com/weirstream/weir/internal/remote/store/cloud"
+	"github.com/weirstream/weir/internal/remote/store/kafkastore"
+	"github.com/weirstream/weir/internal/remote/store/s3store"
 	"github.com/weirstream/weir/internal/remote/tracing"
 	"github.com/weirstream/weir/sidecar/internal/instance/osprocess"
 	"github.com/weirstream/weir/statestore"
@@ -160,7 +162,7 @@ func StoreLocation(c *config.Checkpoint) checkpoint.Location { return storeLocat
 
 func storeLocation(c *config.Checkpoint, network tcp.Network) checkpoint.Location {
 	if topic, ok := c.Topic(); ok {
-		return checkpoint.Location{Kafka: &checkpoint.KafkaOptions{Topic: topic}}
+		return checkpoint.Location{Kafka: &kafkastore.Options{Topic: topic}}
 	}
 	if cloud.ProviderOf(c.Store) != "" {
 		return checkpoint.Location{Cloud: &cloud.Location{URL: c.Store, Access: cloudAccess(c, network)}}
@@ -193,15 +195,15 @@ func cloudAccess(c *config.Checkpoint, network tcp.Network) cloud.Access {
 	}
 }
 
-func s3Options(s *config.S3, bucket, prefix string, network tcp.Network) *checkpoint.S3Options {
-	return &checkpoint.S3Options{
+func s3Options(s *config.S3, bucket, prefix string, network tcp.Network) *s3store.S3Options {
+	return &s3store.S3Options{
 		Bucket: bucket, Prefix: prefix, Endpoint: s.Endpoint, Region: s.Region,
-		Addressing: checkpoint.Addressing(s.Addressing),
-		Credentials: checkpoint.S3Credentials{
+		Addressing: s3store.Addressing(s.Addressing),
+		Credentials: s3store.S3Credentials{
 			AccessKey: s.AccessKey, SecretKey: s.SecretKey, AccessKeyFile: s.AccessKeyFile, SecretKeyFile: s.SecretKeyFile,
 			File: s.CredentialsFile, Profile: s.Profile,
 		},
-		Encryption: checkpoint.Encryption(s.Encryption), KMSKey: s.KMSKey, CA: s.CA, Silence: s.RequestTimeout,
+		Encryption: s3store.Encryption(s.Encryption), KMSKey: s.KMSKey, CA: s.CA, Silence: s.RequestTimeout,
 		UploadRate: int64(s.UploadRate), Network: network,
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
@@ -222,7 +222,7 @@ func TestTheNextCoordinatorJudgesTheGroupAlike(t *testing.T) {
 		g.produce(20)
 		g.startAll()
 		g.awaitCopies()
-		first := g.role(admin.RoleCoordinator)
+		first := g.role(jobstatus.RoleCoordinator)
 		first.crash()
 		g.produce(20)
 		g.e.Until("offsets from the next coordinator", func(context.Context) error {
@@ -238,14 +238,14 @@ func TestTheNextCoordinatorJudgesTheGroupAlike(t *testing.T) {
 		first.start()
 
 		leave := g.e.JoinGroup(g.settings.Group, g.in)
-		second := g.role(admin.RoleCoordinator)
+		second := g.role(jobstatus.RoleCoordinator)
 		g.awaitGroupWarning(second.job)
 		leave()
 		before := g.groupOffsets()
 		second.stop()
 		g.produce(20)
 		g.awaitCopies()
-		g.awaitGroupWarning(g.role(admin.RoleCoordinator).job)
+		g.awaitGroupWarning(g.role(jobstatus.RoleCoordinator).job)
 		if after := g.groupOffsets(); !slices.Equal(after, before) {
 			t.Errorf("the group's offsets changed from %+v to %+v", before, after)
 		}

@@ -17,7 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
@@ -385,7 +385,7 @@ func TestEveryInstanceSkipsACutWindowUnderANewCoordinator(t *testing.T) {
 		}
 
 		g.startAll()
-		first := g.role(admin.RoleCoordinator)
+		first := g.role(jobstatus.RoleCoordinator)
 		first.ready()
 		first.stop()
 		first.start()

@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/deliver"
 )
@@ -35,7 +35,7 @@ func DeliverOnce(ctx context.Context, s Settings, partitions int32) (warnings []
 	ended := make(chan error, 1)
 	go func() { ended <- group.Run(ctx, func(context.Context, record.CheckpointID) error { return nil }) }()
 	err = group.AwaitEnd(ctx, cluster)
-	var report admin.Status
+	var report jobstatus.Status
 	group.Fill(&report)
 	stop()
 	return report.Warnings, errors.Join(err, <-ended)

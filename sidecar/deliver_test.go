@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
@@ -73,7 +73,7 @@ func (b *deliverBench) stopForConsent() []string {
 	return consenttest.Values(b.t, fmt.Sprint(s.Deliveries, s.Warnings), "--accept-loss="+b.copies)
 }
 
-func (b *deliverBench) awaitStatus(what string, holds func(admin.Status) bool) {
+func (b *deliverBench) awaitStatus(what string, holds func(jobstatus.Status) bool) {
 	b.t.Helper()
 	b.e.Until(what, func(context.Context) error {
 		if s := b.job.Status(); !holds(s) {
@@ -85,7 +85,7 @@ func (b *deliverBench) awaitStatus(what string, holds func(admin.Status) bool) {
 
 func (b *deliverBench) awaitWarning(text string) {
 	b.t.Helper()
-	b.awaitStatus("the warning "+text, func(s admin.Status) bool {
+	b.awaitStatus("the warning "+text, func(s jobstatus.Status) bool {
 		return strings.Contains(strings.Join(s.Warnings, "\n"), text)
 	})
 }
@@ -113,7 +113,7 @@ func TestDeliverPostsCommittedResultsAndNoAbortedOnes(t *testing.T) {
 		// Only the first checkpoint is taken.
 		b.settings.Checkpoint.Interval, b.settings.Timeouts.Transaction = 5*time.Minute, 15*time.Minute
 		b.start()
-		b.awaitStatus("the first commit", func(s admin.Status) bool { return s.Checkpoints.Committed != nil })
+		b.awaitStatus("the first commit", func(s jobstatus.Status) bool { return s.Checkpoints.Committed != nil })
 		b.produce(200)
 		b.e.Until("uncommitted results", func(context.Context) error {
 			if n := len(b.e.ReadAll(b.copies)); n < 200 {
@@ -146,7 +146,7 @@ func TestDeliverStartsAtTheEndAndLosesNothingAfterThat(t *testing.T) {
 			b.produce(50)
 			b.start()
 			b.awaitCopies()
-			b.awaitStatus("a commit", func(s admin.Status) bool {
+			b.awaitStatus("a commit", func(s jobstatus.Status) bool {
 				return s.Checkpoints.Committed != nil && !s.Checkpoints.Committed.Restored
 			})
 			b.crash()
@@ -200,7 +200,7 @@ func TestAHangingServiceHoldsUpOnlyTheDelivery(t *testing.T) {
 			b.produce(100)
 			b.awaitCopies()
 		}
-		b.awaitStatus("the lag", func(s admin.Status) bool {
+		b.awaitStatus("the lag", func(s jobstatus.Status) bool {
 			return len(s.Deliveries) == 2 && s.Deliveries[0].Lag+s.Deliveries[1].Lag >= 200
 		})
 		b.stop()
@@ -227,9 +227,10 @@ func TestAGracefulStopWaitsForTheCallInFlight(t *testing.T) {
 		<-called
 		b.service.Answer(nil)
 		b.job.Stop()
-		b.awaitStatus("a final checkpoint that waits", func(s admin.Status) bool {
-			waits := func(c admin.InProgress) bool { return time.Since(c.Since) > 200*time.Millisecond }
-			return s.State == admin.Stopped || s.State == admin.Draining && slices.ContainsFunc(s.Checkpoints.InProgress, waits)
+		b.awaitStatus("a final checkpoint that waits", func(s jobstatus.Status) bool {
+			waits := func(c jobstatus.InProgress) bool { return time.Since(c.Since) > 200*time.Millisecond }
+			return s.State == jobstatus.Stopped || s.State == jobstatus.Draining &&
+				slices.ContainsFunc(s.Checkpoints.InProgress, waits)
 		})
 		close(release)
 		b.stop()
@@ -264,7 +265,7 @@ func TestARefusedRecordBlocksOnlyItsPartitionAndIsNamed(t *testing.T) {
 		b.awaitWarning("sink copies: deliver is blocked at record " + id + ": ")
 		b.service.Answer(nil)
 		b.awaitDelivered()
-		b.awaitStatus("no warning", func(s admin.Status) bool { return len(s.Warnings) == 0 })
+		b.awaitStatus("no warning", func(s jobstatus.Status) bool { return len(s.Warnings) == 0 })
 		b.stop()
 		b.wantNoRepeats()
 	})
@@ -300,7 +301,7 @@ func TestAnIdleJobStoresAnAdvancedCursor(t *testing.T) {
 		b.start()
 		b.awaitCopies()
 		awaitIdle(b.e, b.job)
-		b.awaitStatus("the outage", func(s admin.Status) bool {
+		b.awaitStatus("the outage", func(s jobstatus.Status) bool {
 			return len(s.Services) == 1 && s.Services[0].Operator == "copies.deliver" && s.Services[0].Retries > 0 &&
 				len(s.Services[0].Outages) == 1
 		})
@@ -406,7 +407,7 @@ func TestASavepointCarriesTheCursors(t *testing.T) {
 		b.settings.Ledger, b.settings.Group, b.settings.State.Dir = b.settings.Job+"-ledger", b.settings.Job, t.TempDir()
 		b.start()
 		b.awaitDelivered()
-		b.awaitStatus("the acknowledgements", func(s admin.Status) bool {
+		b.awaitStatus("the acknowledgements", func(s jobstatus.Status) bool {
 			return s.Deliveries[0].Records+s.Deliveries[1].Records == 50
 		})
 		b.stop()
@@ -433,12 +434,12 @@ func TestEachPartitionIsDeliveredByOneInstance(t *testing.T) {
 			m.settings.Graph = b.graph("copies", true)
 		}
 		g.startAll()
-		g.role(admin.RoleWorker)
+		g.role(jobstatus.RoleWorker)
 		b.produce(200)
 		b.awaitDelivered()
 		for _, m := range g.members {
 			b.job = m.job
-			b.awaitStatus("both partitions", func(s admin.Status) bool {
+			b.awaitStatus("both partitions", func(s jobstatus.Status) bool {
 				return len(s.Deliveries) == 2 && len(m.job.Own().Deliveries) == 1
 			})
 		}

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/tests/duckdbtest"
@@ -81,7 +82,7 @@ func (b *filesBench) redriveOrder(db postgrestest.Database, c *config.Config) {
 	db.Query("ALTER TABLE t DROP CONSTRAINT never")
 
 	c.Kafka.Brokers = b.e.Brokers()
-	report, err := sidecar.RedriveRejects(b.t.Context(), c, "db", sidecar.RedriveOptions{})
+	report, err := sidecar.RedriveRejects(b.t.Context(), c, "db", sqltable.RedriveOptions{})
 	if err != nil || report.Written != 1 {
 		b.t.Errorf("got %+v, %v", report, err)
 	}

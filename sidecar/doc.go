@@ -1,8 +1,6 @@
 // Package sidecar runs one instance of a job. It builds the parts of the job from Settings, starts
 // them in order, and restarts from the last committed checkpoint when an attempt fails.
 //
-// This package is part of Weir's implementation. Programs that embed Weir use package weir.
-//
 // # Attempts
 //
 // Job.Run locks the state directory and connects to Kafka. While the instance coordinates the job,

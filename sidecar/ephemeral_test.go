@@ -18,6 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
@@ -189,7 +190,7 @@ func TestTwoEphemeralClustersMerge(t *testing.T) {
 		hidden.Store(false)
 		d.leads(2)
 		second.cluster("it is in the older cluster", func(c admin.Cluster) bool { return c.Cluster == before.Cluster })
-		d.role(admin.RoleWorker)
+		d.role(jobstatus.RoleWorker)
 		d.processes(200)
 		second.stop()
 		first.stop()

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
@@ -94,7 +94,7 @@ func TestEventTimeWithQuietPartitionsARestartAndAnAddedPartition(t *testing.T) {
 		b.settings.Subtasks = 3
 		b.start()
 		b.e.Until("the restart", func(context.Context) error {
-			if s := b.job.Status(); s.State != admin.Running {
+			if s := b.job.Status(); s.State != jobstatus.Running {
 				return fmt.Errorf("the job is %s", s.State)
 			}
 			return nil
@@ -114,7 +114,7 @@ func TestAClusterAddsAPartitionWithEventTime(t *testing.T) {
 		g.produceAt(1, 2, 4)
 		g.startAll()
 		g.awaitValues("1", "2", "3", "4")
-		g.addLatePartition(g.role(admin.RoleCoordinator).job)
+		g.addLatePartition(g.role(jobstatus.RoleCoordinator).job)
 	})
 }
 

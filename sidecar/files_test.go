@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/tool/embedded"
 	"github.com/weirstream/weir/sidecar/internal/deliver"
 	"github.com/weirstream/weir/sidecar/internal/instance/storeio"
@@ -92,7 +92,7 @@ func (b *filesBench) compare(context.Context) error {
 
 func (b *filesBench) awaitTaken(n int64) {
 	b.t.Helper()
-	b.awaitStatus("buffered records", func(s admin.Status) bool {
+	b.awaitStatus("buffered records", func(s jobstatus.Status) bool {
 		d := s.Deliveries
 		return len(d) == 2 && d[0].Records+d[1].Records == n && d[0].Buffered+d[1].Buffered >= n &&
 			d[0].Destination == "files"
@@ -131,7 +131,7 @@ func TestFilesAreFlushedOnDemand(t *testing.T) {
 	b.produced++
 	g, stop = run()
 	b.e.Until("the last record", func(context.Context) error {
-		var s admin.Status
+		var s jobstatus.Status
 		g.Fill(&s)
 		if s.Deliveries[0].Records == 0 {
 			return fmt.Errorf("%+v", s.Deliveries)
@@ -152,12 +152,12 @@ func TestFilesWaitForTheRegistryAndRefuseUndecodableRecords(t *testing.T) {
 	b.e.Produce(b.copies, kafkatest.Record{Value: []byte(`{"n":-1}`)})
 	b.produce(50)
 	b.start()
-	b.awaitStatus("the outage", func(s admin.Status) bool {
+	b.awaitStatus("the outage", func(s jobstatus.Status) bool {
 		return strings.Contains(fmt.Sprint(s.Deliveries), "schema registry")
 	})
 	b.registry.SetAvailable(true)
 	b.e.Until("the files", b.compare)
-	b.awaitStatus("one reject", func(s admin.Status) bool { return s.Deliveries[0].Rejected == 1 })
+	b.awaitStatus("one reject", func(s jobstatus.Status) bool { return s.Deliveries[0].Rejected == 1 })
 	b.stop()
 }
 
@@ -173,7 +173,7 @@ func TestALostDirectoryBlocksFilesUntilTheLossIsAccepted(t *testing.T) {
 		t.Fatal(err)
 	}
 	b.start()
-	b.awaitStatus("the refusal", func(s admin.Status) bool {
+	b.awaitStatus("the refusal", func(s jobstatus.Status) bool {
 		return strings.Contains(fmt.Sprint(s.Deliveries), "--accept-loss="+b.copies)
 	})
 	b.settings.AcceptLoss = b.stopForConsent()
@@ -210,7 +210,7 @@ func TestATopicOfFilesChangesOnlyWithoutABacklog(t *testing.T) {
 	writeTo(former)
 	b.start()
 	b.e.Until("the files", b.compare)
-	b.awaitStatus("no lag", func(s admin.Status) bool {
+	b.awaitStatus("no lag", func(s jobstatus.Status) bool {
 		d := s.Deliveries
 		return len(d) == 2 && min(d[0].Cursor, d[1].Cursor) > 0 && d[0].Lag+d[1].Lag == 0
 	})
@@ -251,7 +251,7 @@ second: {from: src, topic: second, files: {path: "file://$DIR/second", format: j
 	}
 	for subtask := range 4 {
 		g := deliver.NewGroup(&b.settings, catalog, nil, topology.Partitions{"first": 2, "second": 2}, 4, []int{subtask})
-		var own admin.Status
+		var own jobstatus.Status
 		g.Fill(&own)
 		if len(own.Deliveries) != 1 {
 			t.Errorf("subtask %d delivers %d of 4 partitions", subtask, len(own.Deliveries))

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/consumer"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/task"
 )
 
@@ -27,7 +27,7 @@ func (s *supervisor) fillTopics(ctx context.Context) error {
 		}
 	}()
 
-	return s.copier.Run(ctx, s.settings, func(what string) { s.status.SetState(admin.Recovering, what) })
+	return s.copier.Run(ctx, s.settings, func(what string) { s.status.SetState(jobstatus.Recovering, what) })
 }
 
 // explainCopy adds to an error about a filled topic what it means for the file or database table

@@ -11,7 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/virtual"
@@ -123,7 +123,7 @@ func testAClusterFillsItsTopicOnce(t *testing.T) {
 
 	g.startAll()
 	awaitValues(g.e, g.copies, "1\n2\n")
-	g.role(admin.RoleCoordinator).crash()
+	g.role(jobstatus.RoleCoordinator).crash()
 	g.e.Produce(g.in, keyedText(0, "k", "3"))
 	awaitValues(g.e, g.copies, "1\n2\n3\n")
 

@@ -14,9 +14,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
@@ -96,7 +96,7 @@ func (b *formerBench) leaveWaiting(input ...kafkatest.Record) {
 func (b *formerBench) awaitRelease(job *sidecar.Job) {
 	b.t.Helper()
 	b.e.Until("an attempt without the former output", func(context.Context) error {
-		if s := job.Status(); s.State != admin.Running || strings.Contains(fmt.Sprint(s.Outputs), b.former) ||
+		if s := job.Status(); s.State != jobstatus.Running || strings.Contains(fmt.Sprint(s.Outputs), b.former) ||
 			len(s.Outputs) == 0 {
 			return fmt.Errorf("the job is %s (%s), and writes %v", s.State, s.Reason, s.Outputs)
 		}
@@ -203,7 +203,7 @@ func TestTwoInstancesWriteAFormerOutput(t *testing.T) {
 			m.settings.Graph = b.settings.Graph
 		}
 		g.startAll()
-		b.awaitRelease(g.role(admin.RoleWorker).job)
+		b.awaitRelease(g.role(jobstatus.RoleWorker).job)
 		b.wantVersions("01", "01")
 	})
 }

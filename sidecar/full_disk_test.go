@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/virtual"
@@ -37,7 +37,7 @@ func TestAnInstanceWithAFullDiskGivesItsSubtasksAway(t *testing.T) {
 		}
 		g.startAll()
 
-		for _, role := range []admin.Role{admin.RoleWorker, admin.RoleCoordinator} {
+		for _, role := range []jobstatus.Role{jobstatus.RoleWorker, jobstatus.RoleCoordinator} {
 			m := g.role(role)
 			awaitSubtasks(m, 1)
 			filler := filepath.Join(m.settings.State.Dir, "filler")

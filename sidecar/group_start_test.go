@@ -12,8 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
@@ -263,7 +263,7 @@ func TestStopEndsTheWaitForAGroup(t *testing.T) {
 		h.start()
 		awaitReason(f.Endpoint, "which has members", h.job)
 		h.job.Stop()
-		if err := <-h.done; !errors.As(err, new(*sidecar.StopError)) || h.job.Status().State != admin.Stopped {
+		if err := <-h.done; !errors.As(err, new(*sidecar.StopError)) || h.job.Status().State != jobstatus.Stopped {
 			t.Errorf("Run returned %v in state %s", err, h.job.Status().State)
 		}
 	})

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar/internal/state/ops"
 )
 
@@ -114,7 +114,7 @@ func (j *Job) depart(ctx context.Context, err error) error {
 func (j *Job) noteHandover(err error) {
 	outcome := cmp.Or(err, errors.New(j.ending))
 	j.setPeers(noPeers{})
-	j.status.SetCause(admin.Draining, fmt.Errorf("this instance has handed over and waits for SIGTERM; %w", outcome))
+	j.status.SetCause(jobstatus.Draining, fmt.Errorf("this instance has handed over and waits for SIGTERM; %w", outcome))
 	j.settings.Logger.Info("this instance has handed over and waits for SIGTERM", "outcome", outcome)
 }
 

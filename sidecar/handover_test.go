@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/delivertest"
 	"github.com/weirstream/weir/tests/kafkatest"
@@ -38,7 +38,7 @@ func TestAnInstanceThatHasHandedOverReadsLaterCommits(t *testing.T) {
 		g.produce(100)
 		g.startAll()
 		g.awaitVoters()
-		first := g.role(admin.RoleCoordinator)
+		first := g.role(jobstatus.RoleCoordinator)
 		first.handOver()
 		g.produce(100)
 		reader := readContinuously(t, first.job)
@@ -53,7 +53,7 @@ func TestAnInstanceThatHasHandedOverReadsLaterCommits(t *testing.T) {
 			m.handOver()
 		}
 		for _, m := range g.members {
-			if s := m.job.Status(); len(m.done) > 0 || s.State != admin.Draining || len(s.Subtasks) > 0 {
+			if s := m.job.Status(); len(m.done) > 0 || s.State != jobstatus.Draining || len(s.Subtasks) > 0 {
 				t.Errorf("%s is %s with %d subtasks", s.Instance, s.State, len(s.Subtasks))
 			}
 		}
@@ -116,12 +116,12 @@ func (g *serviceEnsemble) setService(m *instance, up bool) { g.down[m].Store(!up
 
 // awaitWorkers waits until exactly the instances in want have subtasks, and the others say why they
 // have none. It returns the status of the coordinator.
-func (g *serviceEnsemble) awaitWorkers(want ...*instance) (s admin.Status) {
+func (g *serviceEnsemble) awaitWorkers(want ...*instance) (s jobstatus.Status) {
 	g.t.Helper()
-	leader := g.role(admin.RoleCoordinator)
+	leader := g.role(jobstatus.RoleCoordinator)
 	g.e.Until(fmt.Sprintf("subtasks in %d instances", len(want)), func(context.Context) error {
 		s = leader.job.Status()
-		if s.State != admin.Running || len(s.Members) < len(want) {
+		if s.State != jobstatus.Running || len(s.Members) < len(want) {
 			return errors.New("the job is not running")
 		}
 		for _, m := range s.Members {
@@ -152,10 +152,10 @@ func (g *serviceEnsemble) awaitWaiting(n int64) {
 // status of the job. Its own status, which the metrics show, must have only its own outage.
 func (g *serviceEnsemble) awaitOutages(down ...*instance) {
 	g.t.Helper()
-	affected := func(s admin.Status) (instances []string) {
+	affected := func(s jobstatus.Status) (instances []string) {
 		for _, service := range s.Services {
 			for _, o := range service.Outages {
-				if service.Operator == "count" && o.Kind == admin.CallNotNow && o.Seconds > 0 {
+				if service.Operator == "count" && o.Kind == jobstatus.CallNotNow && o.Seconds > 0 {
 					instances = append(instances, o.Instance)
 				}
 			}
@@ -203,7 +203,7 @@ func TestSubtasksFollowTheService(t *testing.T) {
 	g := newServiceEnsemble(t, 3, true)
 	g.startAll()
 	g.awaitWorkers(g.members...)
-	for _, role := range []admin.Role{admin.RoleWorker, admin.RoleCoordinator} {
+	for _, role := range []jobstatus.Role{jobstatus.RoleWorker, jobstatus.RoleCoordinator} {
 		m := g.role(role)
 		g.setService(m, false)
 		g.produce(100)
@@ -215,7 +215,7 @@ func TestSubtasksFollowTheService(t *testing.T) {
 		g.awaitOutages()
 	}
 
-	m := g.role(admin.RoleWorker)
+	m := g.role(jobstatus.RoleWorker)
 	m.stop()
 	before := g.awaitWorkers(g.without(m)...)
 	g.setService(m, false)
@@ -227,7 +227,7 @@ func TestSubtasksFollowTheService(t *testing.T) {
 }
 
 func TestUnansweredRecordsDoNotBlockAHandover(t *testing.T) {
-	for _, role := range []admin.Role{admin.RoleWorker, admin.RoleCoordinator} {
+	for _, role := range []jobstatus.Role{jobstatus.RoleWorker, jobstatus.RoleCoordinator} {
 		virtual.Subtest(t, string(role), func(t *testing.T) {
 			g := newServiceEnsemble(t, 3, true)
 			for _, m := range g.members {
@@ -259,7 +259,7 @@ func TestAJobWithoutAnyServiceWaits(t *testing.T) {
 		g.produce(100)
 		g.startAll()
 		before := g.awaitWorkers(g.members...)
-		leader := g.role(admin.RoleCoordinator)
+		leader := g.role(jobstatus.RoleCoordinator)
 		g.e.Until("an outage of several times cluster.service_timeout", func(context.Context) error {
 			s := leader.job.Status()
 			if s.Attempt != before.Attempt {
@@ -274,7 +274,7 @@ func TestAJobWithoutAnyServiceWaits(t *testing.T) {
 			return nil
 		})
 		g.awaitWaiting(100)
-		m := g.role(admin.RoleWorker)
+		m := g.role(jobstatus.RoleWorker)
 		g.setService(m, true)
 		if s := g.awaitWorkers(m); s.AttemptReason == "" ||
 			len(s.Failures) == 0 && !strings.HasPrefix(s.AttemptReason, "rebalance, because") {
@@ -293,7 +293,7 @@ func TestARevisionTakesOverDuringASharedOutage(t *testing.T) {
 		g.awaitWorkers(g.members...)
 
 		var revised *topology.Graph
-		for _, m := range g.without(g.role(admin.RoleCoordinator)) {
+		for _, m := range g.without(g.role(jobstatus.RoleCoordinator)) {
 			added := topology.SinkSpec{Name: "counts", Topic: g.counts, From: []string{"count"}}
 			revised = g.graph(g.urls[slices.Index(g.members, m)], added)
 			m.stop()

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
@@ -21,7 +21,7 @@ func allowIdle(s *sidecar.Settings) {
 }
 
 // awaitIdle waits until a job has skipped checkpoints for a second, and returns its last one.
-func awaitIdle(e *kafkatest.Endpoint, job *sidecar.Job) (last admin.Committed) {
+func awaitIdle(e *kafkatest.Endpoint, job *sidecar.Job) (last jobstatus.Committed) {
 	e.Until("the job to be idle", func(context.Context) error {
 		c := job.Status().Checkpoints.Committed
 		if c == nil || c.IdleAt.Sub(c.Time) < time.Second {

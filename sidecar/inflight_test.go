@@ -21,6 +21,7 @@ import (
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // gate makes an operator stop before each batch with one key, until it is let through.
@@ -38,7 +39,7 @@ func newGate(key string) *gate {
 }
 
 type gated struct {
-	topology.Operator
+	verb.Operator
 	*gate
 }
 
@@ -68,7 +69,7 @@ func (b *bench) slowKey() *gate {
 		}
 		g, count := newGate(key), &b.settings.Graph.Operators[0]
 		build := count.New
-		count.New = func(ctx topology.OperatorContext) (topology.Operator, error) {
+		count.New = func(ctx topology.OperatorContext) (verb.Operator, error) {
 			op, err := build(ctx)
 			return gated{op, g}, err
 		}

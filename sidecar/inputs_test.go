@@ -13,7 +13,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/virtual"
@@ -57,14 +57,14 @@ func TestAJobIsToldOfInputThatLeavesKafka(t *testing.T) {
 		b.start()
 		b.awaitCopies()
 		b.savepoint("v1")
-		b.awaitInput("v1", admin.InputSafe)
-		b.awaitInput("", admin.InputSafe)
+		b.awaitInput("v1", jobstatus.InputSafe)
+		b.awaitInput("", jobstatus.InputSafe)
 		// These records are as old as the others, which is told where they are looked at before the first checkpoint.
 		log.forget()
 		fail()
 		b.produceOld(200)
-		b.awaitInput("", admin.InputNear)
-		b.awaitInput("v1", admin.InputNear)
+		b.awaitInput("", jobstatus.InputNear)
+		b.awaitInput("v1", jobstatus.InputNear)
 		b.e.Until("the job has read what is to be deleted", func(context.Context) error {
 			for _, p := range b.job.Status().Sources {
 				if p.Position < 50 {
@@ -78,11 +78,11 @@ func TestAJobIsToldOfInputThatLeavesKafka(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		b.awaitInput("", admin.InputGone)
-		b.awaitInput("v1", admin.InputGone)
+		b.awaitInput("", jobstatus.InputGone)
+		b.awaitInput("v1", jobstatus.InputGone)
 		mend()
 		b.awaitCopies()
-		b.awaitInput("", admin.InputSafe)
+		b.awaitInput("", jobstatus.InputSafe)
 		b.stop()
 		for line, want := range map[string]int{
 			"retention may delete input before the job has processed it": 1,
@@ -118,7 +118,7 @@ func TestAJobThatKeepsDyingIsToldOfInput(t *testing.T) {
 		b.running()
 		b.crash()
 		b.start()
-		b.awaitInput("", admin.InputNear)
+		b.awaitInput("", jobstatus.InputNear)
 		b.crash()
 	})
 }
@@ -139,7 +139,7 @@ func (b *bench) produceOld(n int) {
 
 // awaitInput waits until the status tells how near the input after a savepoint, or the last
 // checkpoint, is to leaving Kafka.
-func (b *bench) awaitInput(savepoint string, want admin.InputLevel) {
+func (b *bench) awaitInput(savepoint string, want jobstatus.InputLevel) {
 	b.t.Helper()
 	b.e.Until("input that is "+string(want), func(context.Context) error {
 		s := b.job.Status()

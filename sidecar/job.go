@@ -12,7 +12,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/consumer"
 	"github.com/weirstream/weir/internal/broker/kafka"
-	"github.com/weirstream/weir/internal/report/brief"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/report/verified"
 	"github.com/weirstream/weir/observe"
 	"github.com/weirstream/weir/raftcoord"
@@ -37,7 +37,6 @@ import (
 // Job is one instance of a job.
 type Job struct {
 	services
-	briefSource
 	started time.Time
 	// departure tracks the steps of a graceful shutdown; see handover.go.
 	departure *departure
@@ -87,7 +86,7 @@ type services struct {
 	// shutdown is closed when a graceful shutdown should drain the attempt.
 	shutdown osprocess.Shutdown
 	// job reports the status of all instances.
-	job interface{ Status() admin.Status }
+	job interface{ Status() jobstatus.Status }
 	// lease is the lock on the state directory. It is held while Run runs.
 	lease *statedir.Lease
 	// kafka and catalog are set once connect has succeeded.
@@ -120,7 +119,7 @@ func New(s Settings) *Job {
 		verified: new(verified.Watcher),
 	}
 	j.revision, _ = Revision(s) // Run reports a pipeline that cannot be planned
-	j.job, j.briefSource = j, brief.From(briefJob{j})
+	j.job = j
 	j.trends = &trend.Watcher{Logger: s.Logger}
 	j.backups = backup.NewScheduler(&s, j.lastCommit)
 	j.setPeers(noPeers{})
@@ -130,7 +129,7 @@ func New(s Settings) *Job {
 // connect opens the checkpoint store, connects to Kafka and checks that the cluster fits the job.
 func (j *Job) connect(ctx context.Context) error {
 	s := j.settings
-	j.status.SetState(admin.Starting, "opening the checkpoint store "+s.Checkpoint.Store.String())
+	j.status.SetState(jobstatus.Starting, "opening the checkpoint store "+s.Checkpoint.Store.String())
 	var err error
 	if j.catalog, err = j.openStore(ctx); err != nil {
 		return err
@@ -138,7 +137,7 @@ func (j *Job) connect(ctx context.Context) error {
 	if err := j.checkBound(ctx); err != nil {
 		return err
 	}
-	j.status.SetState(admin.Starting, "connecting to Kafka at "+strings.Join(s.Kafka.Brokers, ", "))
+	j.status.SetState(jobstatus.Starting, "connecting to Kafka at "+strings.Join(s.Kafka.Brokers, ", "))
 	ctx, cancel := context.WithTimeoutCause(ctx, s.Timeouts.Start, failure.ErrStartTimeout)
 	defer cancel()
 	brokers, err := preflight.Connect(ctx, s, j.waitsFor)
@@ -146,7 +145,7 @@ func (j *Job) connect(ctx context.Context) error {
 		return err
 	}
 	j.kafka = brokers
-	j.status.SetState(admin.Starting, "checking topics, ACLs and broker settings")
+	j.status.SetState(jobstatus.Starting, "checking topics, ACLs and broker settings")
 	if j.deferred, err = preflight.Check(ctx, brokers, j.catalog, s, j.waitsFor); err != nil {
 		return err
 	}
@@ -200,11 +199,11 @@ func (j *Job) Run(ctx context.Context) error {
 	undrained := (*StopError)(nil)
 	switch {
 	case err == nil:
-		j.status.SetState(admin.Stopped, "")
+		j.status.SetState(jobstatus.Stopped, "")
 	case errors.As(err, &undrained):
-		j.status.SetCause(admin.Stopped, err)
+		j.status.SetCause(jobstatus.Stopped, err)
 	case ctx.Err() == nil:
-		j.status.SetCause(admin.Failed, err)
+		j.status.SetCause(jobstatus.Failed, err)
 	}
 	return err
 }
@@ -253,7 +252,7 @@ func (j *Job) run(ctx context.Context) (err error) {
 	defer stopLogging()
 	stopWatching := j.credentials.Watch(j.settings.Credentials, j.settings.Instance, j.settings.Logger)
 	defer stopWatching()
-	stopTrends := j.trends.Watch(briefJob{j}.Status, volumes(j.settings))
+	stopTrends := j.trends.Watch(j.Brief, volumes(j.settings))
 	defer stopTrends()
 	stopTracing := j.settings.Tracer.Start()
 	defer stopTracing()
@@ -312,7 +311,7 @@ func (j *Job) runMember(ctx context.Context, host *worker.Host, advertise string
 	j.left = s.left
 	if errors.Is(err, raftcoord.ErrRejoin) {
 		j.settings.Logger.Warn("this instance has discarded its Raft log", "because", err)
-		j.status.SetCause(admin.Recovering, err)
+		j.status.SetCause(jobstatus.Recovering, err)
 	}
 	return err
 }

@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
@@ -117,7 +117,7 @@ func (b *bench) stop() {
 	if err := <-b.done; err != nil {
 		b.t.Fatalf("Run returned %v", err)
 	}
-	if s := b.job.Status(); s.State != admin.Stopped {
+	if s := b.job.Status(); s.State != jobstatus.Stopped {
 		b.t.Errorf("state %s after a stop", s.State)
 	}
 }
@@ -322,7 +322,7 @@ func TestAStoreThatFailsForLongEndsTheAttempt(t *testing.T) {
 			return nil
 		})
 		f := b.job.Status().Failures[0]
-		if f.Cause != admin.CauseStore ||
+		if f.Cause != jobstatus.CauseStore ||
 			!strings.Contains(f.Error, "nears its timeout") && !strings.Contains(f.Error, "near its timeout") ||
 			!strings.Contains(f.Error, b.settings.Checkpoint.Store.Dir) || !strings.Contains(f.Error, "not a directory") {
 			t.Errorf("the attempt ended with cause %s: %s", f.Cause, f.Error)

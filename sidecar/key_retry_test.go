@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir"
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/servicetest"
@@ -49,7 +49,7 @@ func TestABoundedRunWaitsForAKeyThatIsRetried(t *testing.T) {
 		b.e.Produce(b.in, keyedText(0, "locked", "1"), keyedText(0, "locked", "2"), keyedText(0, "free", "3"))
 		b.start()
 		b.e.Until("two waiting events, and the result of the other key", func(context.Context) error {
-			waits := func(o admin.Operator) bool { return o.Retries != nil && o.Retries.Events == 2 }
+			waits := func(o jobstatus.Operator) bool { return o.Retries != nil && o.Retries.Events == 2 }
 			if s := b.job.Status(); !slices.ContainsFunc(s.Operators, waits) || len(b.e.ReadCommitted(b.copies)) == 0 {
 				return fmt.Errorf("operators %+v", s.Operators)
 			}
@@ -87,7 +87,7 @@ sinks: {copies: {from: copy, topic: %s}}
 	b.e.Produce(b.in, keyedText(0, "locked", "1"))
 	b.start()
 	b.e.Until("a full operator", func(context.Context) error {
-		full := func(o admin.Operator) bool { return o.Retries != nil && o.Retries.Full }
+		full := func(o jobstatus.Operator) bool { return o.Retries != nil && o.Retries.Full }
 		if s := b.job.Status(); !slices.ContainsFunc(s.Operators, full) {
 			return fmt.Errorf("operators %+v", s.Operators)
 		}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/remote/store/kafkastore"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
@@ -77,7 +78,7 @@ func TestLostFilesAreStoredAgain(t *testing.T) {
 			b.settings.Discovery, b.settings.Checkpoint.IdleInterval = 50*time.Millisecond, time.Hour
 			b.settings.Timeouts.Transaction = 15 * time.Minute
 			if c.topic {
-				topic := &checkpoint.KafkaOptions{Topic: "store", Connection: b.settings.Kafka}
+				topic := &kafkastore.Options{Topic: "store", Connection: b.settings.Kafka}
 				b.settings.Checkpoint.Store = checkpoint.Location{Kafka: topic}
 			}
 			b.process(100)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/sidecar"
@@ -67,7 +68,7 @@ func (m *instance) remove(other *instance, want admin.Reason, says string) (r ad
 // leads waits until an instance leads the cluster of the given number of voters that answer.
 func (g *ensemble) leads(voters int) *instance {
 	g.t.Helper()
-	m := g.role(admin.RoleCoordinator)
+	m := g.role(jobstatus.RoleCoordinator)
 	m.cluster(fmt.Sprintf("it leads %d voters", voters), func(c admin.Cluster) bool {
 		n := 0
 		for _, s := range c.Servers {
@@ -162,7 +163,7 @@ func TestAJobGoesOnFromOneInstance(t *testing.T) {
 		g.produce(200)
 		g.startAll()
 		g.awaitCopies()
-		left := g.role(admin.RoleWorker)
+		left := g.role(jobstatus.RoleWorker)
 		if _, err := sidecar.Reform(&left.settings); err == nil || !strings.Contains(err.Error(), "in use") {
 			t.Fatalf("while it runs: %v", err)
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/control"
@@ -62,16 +63,16 @@ type membership interface {
 type peerView interface {
 	// JobStatus returns the status of the whole job. The function own returns that of this
 	// instance.
-	JobStatus(own func() admin.Status) admin.Status
+	JobStatus(own func() jobstatus.Status) jobstatus.Status
 	// JobBrief is JobStatus for those who need only the parts of jobstatus.Status.Brief. It asks no
 	// other instance.
-	JobBrief(own func() admin.Status) admin.Status
+	JobBrief(own func() jobstatus.Status) jobstatus.Status
 	// Peers describes the connections of this instance to the others, or returns nil without a
 	// cluster. coordinates is true during an attempt that this instance coordinates.
-	Peers(coordinates bool) *admin.Peers
+	Peers(coordinates bool) *jobstatus.Peers
 	// FillOwnOutages adds to own the outages that this instance's reachability checks have found,
 	// if it has no subtasks. It then makes no calls, so nothing else would report them.
-	FillOwnOutages(own *admin.Status)
+	FillOwnOutages(own *jobstatus.Status)
 	// PlansMoves reports whether a stop should call AwaitPreloads, which returns when the other
 	// instances have the state of this one.
 	PlansMoves() bool
@@ -145,16 +146,16 @@ func (solo) Leaderless() bool { return false }
 type noPeers struct{}
 
 // JobStatus implements peerView.
-func (noPeers) JobStatus(own func() admin.Status) admin.Status { return own() }
+func (noPeers) JobStatus(own func() jobstatus.Status) jobstatus.Status { return own() }
 
 // JobBrief implements peerView.
-func (noPeers) JobBrief(own func() admin.Status) admin.Status { return own() }
+func (noPeers) JobBrief(own func() jobstatus.Status) jobstatus.Status { return own() }
 
 // Peers implements peerView.
-func (noPeers) Peers(bool) *admin.Peers { return nil }
+func (noPeers) Peers(bool) *jobstatus.Peers { return nil }
 
 // FillOwnOutages implements peerView.
-func (noPeers) FillOwnOutages(*admin.Status) {}
+func (noPeers) FillOwnOutages(*jobstatus.Status) {}
 
 // PlansMoves implements peerView.
 func (noPeers) PlansMoves() bool { return false }

@@ -15,8 +15,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/remote/store/s3store"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/servicetest"
@@ -103,9 +104,9 @@ func newMovingJob(t *testing.T, configure func(*movingJob, *instance)) *movingJo
 	j.settings.Timeouts.Shutdown = time.Hour
 	// Each restore reads the journal, whose size follows the cache. It must be far smaller than the ballast.
 	j.settings.State.Cache = 128 << 10
-	j.settings.Checkpoint.Store = checkpoint.Location{S3: &checkpoint.S3Options{
+	j.settings.Checkpoint.Store = checkpoint.Location{S3: &s3store.S3Options{
 		Bucket: "bucket", Endpoint: server.URL, Region: "test-1", Silence: time.Hour, Network: virtual.NetworkOf(t),
-		Credentials: checkpoint.S3Credentials{AccessKey: "key", SecretKey: "secret"},
+		Credentials: s3store.S3Credentials{AccessKey: "key", SecretKey: "secret"},
 	}}
 
 	for range 3 {
@@ -248,7 +249,7 @@ func TestOverlappingStopsPreloadForAnotherRevision(t *testing.T) {
 func TestAJoinWaitsForItsPreloadThroughCrashes(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		j := newMovingJob(t, func(*movingJob, *instance) {})
-		j.role(admin.RoleWorker).stop()
+		j.role(jobstatus.RoleWorker).stop()
 		j.awaitWorkers(2)
 
 		release := j.bucket.hold()
@@ -279,7 +280,7 @@ func TestAHangingPreloadBlocksNoMove(t *testing.T) {
 		})
 		j.bucket.hold()
 
-		j.role(admin.RoleWorker).stop()
+		j.role(jobstatus.RoleWorker).stop()
 		j.awaitWorkers(2)
 		j.wantPreloaded(false)
 
@@ -296,7 +297,7 @@ func TestAStopWaitsForAPreloadOnlyWithinItsTimeout(t *testing.T) {
 		j := newMovingJob(t, func(_ *movingJob, m *instance) { m.settings.Timeouts.Shutdown = 15 * time.Second })
 		j.bucket.hold()
 
-		j.role(admin.RoleWorker).stop()
+		j.role(jobstatus.RoleWorker).stop()
 		j.awaitWorkers(2)
 		j.wantPreloaded(false)
 		j.checkResults()
@@ -335,7 +336,7 @@ func TestAStopKeepsItsPreloadThroughASlowRestore(t *testing.T) {
 func TestASpareStopsWhileTheJobRecovers(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		j := newMovingJob(t, func(*movingJob, *instance) {})
-		worker := j.role(admin.RoleWorker)
+		worker := j.role(jobstatus.RoleWorker)
 		spare := j.join()
 		spare.ready()
 
@@ -373,7 +374,7 @@ func TestAnInstanceWhoseServiceEndsStopsWaitingForAPreload(t *testing.T) {
 		})
 		j.bucket.hold()
 
-		worker := j.role(admin.RoleWorker)
+		worker := j.role(jobstatus.RoleWorker)
 		worker.job.StartHandover()
 		j.processesDuringAPreload()
 
@@ -440,7 +441,7 @@ func TestIdlenessOutlastsTheCoordinator(t *testing.T) {
 		// The record comes out once all partitions are idle.
 		d.produceAt(0, 1)
 		d.awaitValues("1")
-		d.role(admin.RoleCoordinator).stop()
+		d.role(jobstatus.RoleCoordinator).stop()
 
 		// A partition that began a new idle period would be caught up long before it is idle.
 		next := d.awaitRevision(d.settings.Graph, 2)

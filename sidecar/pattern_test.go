@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/consumer"
 	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
 	"github.com/weirstream/weir/statestore"
@@ -141,7 +141,7 @@ func TestPatternInACluster(t *testing.T) {
 		r.create("a", 2)
 		r.send("a", 1, 2)
 		r.await()
-		coordinator := g.role(admin.RoleCoordinator)
+		coordinator := g.role(jobstatus.RoleCoordinator)
 		r.create("b", 1)
 		r.send("b", 0, 3)
 		coordinator.crash()

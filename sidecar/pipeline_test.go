@@ -10,7 +10,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/virtual"
@@ -91,14 +91,14 @@ func testAnInstanceWithAnotherPipelineIsLeftOut(t *testing.T) {
 	g.produce(300)
 	g.startAll()
 	g.awaitCopies()
-	odd := g.role(admin.RoleWorker)
+	odd := g.role(jobstatus.RoleWorker)
 	odd.stop()
-	coordinator := g.role(admin.RoleCoordinator)
+	coordinator := g.role(jobstatus.RoleCoordinator)
 	before := coordinator.ready().Attempt
 	odd.settings.Graph = wrong
 	odd.start()
 	s := odd.ready()
-	if own := odd.place(s); own.Role != admin.RoleSpare ||
+	if own := odd.place(s); own.Role != jobstatus.RoleSpare ||
 		!strings.Contains(own.LeftOut, coordinator.settings.Instance) || s.Attempt != before {
 		t.Errorf("ready in attempt %d after %d as %+v", s.Attempt, before, own)
 	}
@@ -112,14 +112,14 @@ func testAnInstanceWithAnotherPipelineIsLeftOut(t *testing.T) {
 	coordinator.crash()
 	g.produce(300)
 	g.awaitCopies()
-	if now := g.role(admin.RoleCoordinator); now == odd {
+	if now := g.role(jobstatus.RoleCoordinator); now == odd {
 		t.Error("the instance that was left out has taken the job over")
 	}
 	coordinator.start()
 	odd.stop()
 	odd.settings.Graph = right
 	odd.start()
-	if own := odd.place(odd.ready()); own.Role == admin.RoleSpare || own.LeftOut != "" {
+	if own := odd.place(odd.ready()); own.Role == jobstatus.RoleSpare || own.LeftOut != "" {
 		t.Errorf("with the right pipeline: %+v", own)
 	}
 	g.stopAll()
@@ -130,7 +130,7 @@ func testAnInstanceWithAnotherPipelineIsLeftOut(t *testing.T) {
 // is ready. It begins once with the coordinator, and once with a worker.
 func TestThePipelineChangesOneInstanceAfterTheOther(t *testing.T) {
 	testrun.Slow(t)
-	for _, first := range []admin.Role{admin.RoleCoordinator, admin.RoleWorker} {
+	for _, first := range []jobstatus.Role{jobstatus.RoleCoordinator, jobstatus.RoleWorker} {
 		virtual.Subtest(t, "first the "+string(first), func(t *testing.T) {
 			g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3)
 			before, after := g.without("before"), g.without("after")
@@ -152,7 +152,7 @@ func TestThePipelineChangesOneInstanceAfterTheOther(t *testing.T) {
 				g.awaitRevision([]*topology.Graph{before, after, after}[i], max(2, i+1))
 				g.awaitCopies()
 			}
-			for _, m := range g.role(admin.RoleCoordinator).job.Status().Members {
+			for _, m := range g.role(jobstatus.RoleCoordinator).job.Status().Members {
 				if len(m.Subtasks) != 1 || m.LeftOut != "" {
 					t.Errorf("at the end: %+v", m)
 				}
@@ -175,9 +175,9 @@ func TestThePipelineChangesOneInstanceAfterTheOther(t *testing.T) {
 }
 
 // next is an instance that still has a pipeline, one with the role if there is any.
-func (g *ensemble) next(role admin.Role, has *topology.Graph) (m *instance) {
+func (g *ensemble) next(role jobstatus.Role, has *topology.Graph) (m *instance) {
 	g.t.Helper()
-	s := g.role(admin.RoleCoordinator).job.Status()
+	s := g.role(jobstatus.RoleCoordinator).job.Status()
 	for _, of := range g.members {
 		if of.settings.Graph == has && (m == nil || of.place(s).Role == role) {
 			m = of

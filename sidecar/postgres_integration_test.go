@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/postgrestest"
@@ -61,9 +61,9 @@ func (b *postgresBench) writeTo(url string, more ...verb.Arg) {
 func (b *postgresBench) awaitRows(n int) {
 	b.t.Helper()
 	b.db.Await("SELECT count(*), count(DISTINCT n) FROM t", fmt.Sprintf("%d|%d", n, n))
-	b.awaitStatus("no lag and no error", func(s admin.Status) bool {
+	b.awaitStatus("no lag and no error", func(s jobstatus.Status) bool {
 		return len(s.Deliveries) > 0 &&
-			!slices.ContainsFunc(s.Deliveries, func(d admin.Delivery) bool { return d.Lag > 0 || d.Error != "" })
+			!slices.ContainsFunc(s.Deliveries, func(d jobstatus.Delivery) bool { return d.Lag > 0 || d.Error != "" })
 	})
 }
 
@@ -83,7 +83,7 @@ func (b *postgresBench) boundedRun() {
 		b.t.Errorf("the table has %q rows at the exit", got)
 	}
 	b.start()
-	b.awaitStatus("the end of a repeated run", func(s admin.Status) bool { return s.State == admin.Stopped })
+	b.awaitStatus("the end of a repeated run", func(s jobstatus.Status) bool { return s.State == jobstatus.Stopped })
 }
 
 func (b *postgresBench) restartAcceptingLoss() {
@@ -147,7 +147,7 @@ func (b *postgresBench) copiedTable() {
 	b.stop()
 	b.db.Query("DROP TABLE weir_offsets, weir_clusters")
 	b.start()
-	b.awaitStatus("the refusal of the copy", func(s admin.Status) bool {
+	b.awaitStatus("the refusal of the copy", func(s jobstatus.Status) bool {
 		return len(s.Deliveries) > 0 && strings.Contains(s.Deliveries[0].Error, "may be a copy")
 	})
 	b.db.Query("TRUNCATE t")
@@ -183,10 +183,12 @@ func (b *postgresBench) refusedRow() {
 	b.writeTo(b.db.URL(), verb.Arg{Name: "rejects", Text: "rejects"})
 	b.start()
 	b.awaitRows(99)
-	b.awaitStatus("one rejected record", func(s admin.Status) bool { return s.Deliveries[bad.Partition].Rejected == 1 })
+	b.awaitStatus("one rejected record", func(s jobstatus.Status) bool {
+		return s.Deliveries[bad.Partition].Rejected == 1
+	})
 	b.stop()
 	b.start()
-	b.awaitStatus("one reject that waits for a redrive", func(s admin.Status) bool {
+	b.awaitStatus("one reject that waits for a redrive", func(s jobstatus.Status) bool {
 		return len(s.Redrivable) == 1 && s.Redrivable[0].Count == 1
 	})
 }
@@ -275,7 +277,7 @@ func TestAnOutageOfPostgreSQLOnlyCausesLag(t *testing.T) {
 	server.Crash()
 	b.produce(100)
 	b.awaitCopies()
-	b.awaitStatus("the lag and the error", func(s admin.Status) bool {
+	b.awaitStatus("the lag and the error", func(s jobstatus.Status) bool {
 		d := s.Deliveries
 		return d[0].Lag+d[1].Lag >= 100 && d[0].Error != "" && d[0].Refused == "" && d[0].Destination == "postgres"
 	})

@@ -16,6 +16,7 @@ import (
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/tests/kafkatest"
@@ -104,7 +105,7 @@ func acceptReads(t *testing.T, e *kafkatest.Endpoint, beforeKill func(*ensemble,
 		start(m)
 	}
 	step()
-	coordinator := g.role(admin.RoleCoordinator)
+	coordinator := g.role(jobstatus.RoleCoordinator)
 	afterKill := beforeKill(g, clients)
 	coordinator.crash()
 	afterKill()

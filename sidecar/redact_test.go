@@ -12,6 +12,7 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/report/redact"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
@@ -26,12 +27,12 @@ const (
 // viaPeer shows a job as a follower does: the status has passed through JSON and been merged.
 type viaPeer struct{ *sidecar.Job }
 
-func (v viaPeer) Status() admin.Status {
+func (v viaPeer) Status() jobstatus.Status {
 	own := v.Job.Status()
 	text, _ := json.Marshal(own)
-	var sent admin.Status
+	var sent jobstatus.Status
 	_ = json.Unmarshal(text, &sent) // a failure leaves the record out, which the test notices
-	coordinator, follower := admin.Status{State: admin.Running}, admin.Status{State: admin.Running}
+	coordinator, follower := jobstatus.Status{State: jobstatus.Running}, jobstatus.Status{State: jobstatus.Running}
 	coordinator.AddShare(&sent)
 	return follower.Within(&coordinator)
 }

@@ -16,16 +16,18 @@ import (
 // refused. The sink keeps those in a second table, the table of rejects. The schemas of c must be
 // loaded. The job may be running. With an error, the report still counts the records that were
 // handled before it.
-func RedriveRejects(ctx context.Context, c *config.Config, sink string, o RedriveOptions) (RedriveReport, error) {
+func RedriveRejects(
+	ctx context.Context, c *config.Config, sink string, o sqltable.RedriveOptions,
+) (sqltable.RedriveReport, error) {
 	sinks := c.Graph.ReadingBack()
 	i := slices.IndexFunc(sinks, func(s *topology.SinkNode) bool { return s.Name == sink })
 	if i < 0 || !topology.DestinationOf(sinks[i]).Table.HasRejects() {
-		return RedriveReport{}, fmt.Errorf("%q is not a sink with postgres.rejects or mysql.rejects", sink)
+		return sqltable.RedriveReport{}, fmt.Errorf("%q is not a sink with postgres.rejects or mysql.rejects", sink)
 	}
 
 	client, err := scan.Open(ctx, Connection(c))
 	if err != nil {
-		return RedriveReport{}, err
+		return sqltable.RedriveReport{}, err
 	}
 	defer client.Close()
 

@@ -14,9 +14,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/consumer"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
@@ -141,7 +141,7 @@ func TestAnOutageOfARemoteClusterOnlyDelaysItsSources(t *testing.T) {
 				if s := b.job.Status(); strings.Contains(fmt.Sprint(s.Warnings), "kafka_clusters.eu") != want {
 					return fmt.Errorf("warnings %q", s.Warnings)
 				}
-				down := func(p admin.SourcePartition) bool {
+				down := func(p jobstatus.SourcePartition) bool {
 					return p.Source == "far" && p.UnavailableSeconds > 0 && p.Error != ""
 				}
 				if s := b.job.Status(); slices.ContainsFunc(s.Sources, down) != want {
@@ -170,7 +170,7 @@ func TestAnOutageOfARemoteClusterOnlyDelaysItsSources(t *testing.T) {
 		down.Store(true)
 		b.start()
 		b.e.Until("a start that waits", func(context.Context) error {
-			if s := b.job.Status(); s.State != admin.Starting || !strings.Contains(s.Reason, "kafka_clusters.eu") {
+			if s := b.job.Status(); s.State != jobstatus.Starting || !strings.Contains(s.Reason, "kafka_clusters.eu") {
 				return fmt.Errorf("%s: %s", s.State, s.Reason)
 			}
 			return nil

@@ -10,6 +10,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/remote/store/kafkastore"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
@@ -136,7 +137,7 @@ func TestRetirementOfJobsThatShareAStoreTopic(t *testing.T) {
 		first, second := newBench(t, e, statestore.Memory), newBench(t, e, statestore.Memory)
 		for _, b := range []*bench{first, second} {
 			b.settings.Checkpoint.Store = checkpoint.Location{
-				Kafka: &checkpoint.KafkaOptions{Topic: "shared", Connection: b.settings.Kafka},
+				Kafka: &kafkastore.Options{Topic: "shared", Connection: b.settings.Kafka},
 			}
 			b.process(10)
 		}

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/virtual"
@@ -308,7 +308,7 @@ func TestARollbackRequestLetsTheOldRevisionTakeOver(t *testing.T) {
 		// The old instance must stay ready, or a StatefulSet would not replace it.
 		g.e.Until("the old instance finds the new state", func(context.Context) error {
 			s := old.job.Status()
-			if s.Peers.Check.Result != admin.CheckSuperseded {
+			if s.Peers.Check.Result != jobstatus.CheckSuperseded {
 				return fmt.Errorf("its check is %+v", s.Peers.Check)
 			}
 			return s.Ready(time.Minute)
@@ -346,12 +346,12 @@ func TestJoinsAndALeaveShareOneRestart(t *testing.T) {
 				m.settings.Cluster.JoinDelay = time.Hour
 			}
 		})
-		pipeline, worker := g.settings.Graph, g.role(admin.RoleWorker)
+		pipeline, worker := g.settings.Graph, g.role(jobstatus.RoleWorker)
 		for _, m := range g.members[3:5] {
 			m.start()
 		}
 		for _, m := range g.members[3:5] {
-			if own := m.place(m.ready()); own.Role != admin.RoleSpare {
+			if own := m.place(m.ready()); own.Role != jobstatus.RoleSpare {
 				t.Errorf("%s has not waited for further joins: %+v", own.Instance, own)
 			}
 		}
@@ -379,10 +379,10 @@ func TestAJoinEndsItsWaitAndFurtherInstancesAreSpares(t *testing.T) {
 		g.members[4].start()
 		g.awaitRevision(pipeline, 5)
 		spare.start()
-		if own := spare.place(spare.ready()); own.Role != admin.RoleSpare || own.LeftOut != "" || rebalances() != 2 {
+		if own := spare.place(spare.ready()); own.Role != jobstatus.RoleSpare || own.LeftOut != "" || rebalances() != 2 {
 			t.Errorf("after %d rebalances, the instance beyond the subtasks is %+v", rebalances(), own)
 		}
-		g.role(admin.RoleWorker).crash()
+		g.role(jobstatus.RoleWorker).crash()
 		g.awaitRevision(pipeline, 5)
 		g.goesOn()
 	})

@@ -10,8 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/remote/store/s3store"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/consenttest"
@@ -267,7 +268,7 @@ func (b *bench) catalog() *checkpoint.Catalog {
 func (b *bench) running() {
 	b.t.Helper()
 	b.e.Until("a job that runs", func(context.Context) error {
-		if s := b.job.Status(); s.State != admin.Running {
+		if s := b.job.Status(); s.State != jobstatus.Running {
 			return fmt.Errorf("it is %s: %s", s.State, s.Reason)
 		}
 		return nil
@@ -303,7 +304,7 @@ func TestASavepointOfAnotherNumberOfInstances(t *testing.T) {
 			m.settings.Restore.Savepoint = "one"
 		}
 		g.startAll()
-		g.role(admin.RoleCoordinator).crash()
+		g.role(jobstatus.RoleCoordinator).crash()
 		g.produce(300)
 		g.awaitCopies()
 		for _, m := range g.members {
@@ -328,9 +329,9 @@ func TestASavepointWaitsForTheStoreOnlySoLong(t *testing.T) {
 		s := sidecar.Settings{
 			Job: "views", Logger: slog.New(slog.DiscardHandler), Timeouts: sidecar.Timeouts{Start: 50 * time.Millisecond},
 		}
-		s.Checkpoint.Store.S3 = &checkpoint.S3Options{Bucket: "bucket", Region: "here", Endpoint: gone.URL,
+		s.Checkpoint.Store.S3 = &s3store.S3Options{Bucket: "bucket", Region: "here", Endpoint: gone.URL,
 			Network:     virtual.NetworkOf(t),
-			Credentials: checkpoint.S3Credentials{AccessKey: "someone", SecretKey: "hush"}}
+			Credentials: s3store.S3Credentials{AccessKey: "someone", SecretKey: "hush"}}
 		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 		defer cancel()
 		if _, err := sidecar.CreateSavepoint(ctx, s, "s", nil); err == nil || ctx.Err() != nil ||

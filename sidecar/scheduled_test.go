@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
@@ -142,11 +142,11 @@ func TestTheNextCoordinatorContinuesTheSchedule(t *testing.T) {
 			})
 			return name
 		}
-		first := newest(g.role(admin.RoleWorker))
-		g.role(admin.RoleCoordinator).crash()
+		first := newest(g.role(jobstatus.RoleWorker))
+		g.role(jobstatus.RoleCoordinator).crash()
 		g.produce(100)
 		g.awaitCopies()
-		second := newest(g.role(admin.RoleCoordinator))
+		second := newest(g.role(jobstatus.RoleCoordinator))
 		if names, err := g.catalog().Savepoints(t.Context()); err != nil || len(names) != 1 || second != first {
 			t.Errorf("%s was followed by %s; the store has %v, %v", first, second, names, err)
 		}

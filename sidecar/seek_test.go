@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
@@ -398,7 +398,7 @@ func TestAClusterSeeksOnce(t *testing.T) {
 		}
 		g.startAll()
 		g.awaitSum(305)
-		g.role(admin.RoleCoordinator).crash()
+		g.role(jobstatus.RoleCoordinator).crash()
 		g.produceAt(0, 1000)
 		g.awaitSum(1305)
 	})

@@ -6,7 +6,7 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
-	"github.com/weirstream/weir/internal/report/brief"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/coordinator"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
@@ -23,7 +23,7 @@ import (
 
 // Status implements admin.Job. It returns the status of the whole job: that of this instance,
 // combined with what this instance knows of the other ones.
-func (j *Job) Status() admin.Status {
+func (j *Job) Status() jobstatus.Status {
 	s := j.peers().JobStatus(j.Own)
 	// This member of a cluster knows of no running attempt.
 	if j.settings.Cluster != nil && len(s.Members) == 0 {
@@ -32,14 +32,8 @@ func (j *Job) Status() admin.Status {
 	return s
 }
 
-// briefSource lets Job embed a brief.Source under a name that is not exported.
-type briefSource = brief.Source
-
-// briefJob is a Job whose status needs no request to another instance.
-type briefJob struct{ *Job }
-
-// Status implements brief.Reporter.
-func (b briefJob) Status() admin.Status { return b.peers().JobBrief(b.Own) }
+// Brief implements admin.Job.
+func (j *Job) Brief() jobstatus.Status { return j.peers().JobBrief(j.Own) }
 
 // Cluster implements admin.Group.
 func (j *Job) Cluster() (admin.Cluster, bool) { return j.peers().Describe() }
@@ -54,9 +48,9 @@ func (j *Job) peers() peerView { return *j.view.Load() }
 func (j *Job) setPeers(v peerView) { j.view.Store(&v) }
 
 // Own implements admin.Job. It returns the status of this instance alone.
-func (j *Job) Own() admin.Status {
-	s := admin.Status{
-		Identity: admin.Identity{
+func (j *Job) Own() jobstatus.Status {
+	s := jobstatus.Status{
+		Identity: jobstatus.Identity{
 			Job: j.settings.Job, Instance: j.settings.Instance, Version: j.settings.Version, Guarantee: guarantee(j.settings),
 		},
 		Revision: j.revision, Started: j.started,
@@ -88,10 +82,10 @@ func (j *Job) Own() admin.Status {
 		s.Views = views.Status(s.Instance)
 	}
 	if t := j.settings.Tracer; t != nil {
-		s.Tracing = new(admin.Tracing)
+		s.Tracing = new(jobstatus.Tracing)
 		s.Tracing.Exported, s.Tracing.Dropped = t.Counts()
 	}
-	s.Memory = admin.Memory{Bytes: osprocess.MemoryInUse(), LimitBytes: j.settings.Memory}
+	s.Memory = jobstatus.Memory{Bytes: osprocess.MemoryInUse(), LimitBytes: j.settings.Memory}
 	s.Peers = j.peers().Peers(coordinates)
 	j.peers().FillOwnOutages(&s)
 	return s
@@ -110,35 +104,35 @@ func volumes(s *Settings) []*trend.Volume {
 }
 
 // fillThrottles adds the waits that the brokers' quotas have imposed on this instance.
-func (j *Job) fillThrottles(s *admin.Status) {
+func (j *Job) fillThrottles(s *jobstatus.Status) {
 	if !j.status.Connected() {
 		return
 	}
 	for _, t := range j.kafka.Throttles() {
-		s.Throttles = append(s.Throttles, admin.Throttle{
+		s.Throttles = append(s.Throttles, jobstatus.Throttle{
 			Request: t.Request, Quota: t.Quota, Responses: t.Responses, Seconds: t.Total.Seconds(),
 			Broker: t.Broker, Until: t.Until,
 		})
 	}
 }
 
-func (j *Job) fillRefusedLogins(s *admin.Status) {
+func (j *Job) fillRefusedLogins(s *jobstatus.Status) {
 	for _, r := range j.settings.Kafka.RefusedLogins() {
-		s.RefusedLogins = append(s.RefusedLogins, admin.RefusedLogin{
+		s.RefusedLogins = append(s.RefusedLogins, jobstatus.RefusedLogin{
 			Instance: s.Instance, Broker: r.Broker, Seconds: r.For.Seconds(), Error: r.Reason,
 		})
 	}
 }
 
 // Members implements status.Coordinated.
-func (a *attempt) Members() (members []admin.Member) {
+func (a *attempt) Members() (members []jobstatus.Member) {
 	for i, m := range a.team.Members {
-		role := admin.RoleWorker
+		role := jobstatus.RoleWorker
 		if i == 0 { // a team lists the coordinator first
-			role = admin.RoleCoordinator
+			role = jobstatus.RoleCoordinator
 		}
 		partitions, groups := plans.Owned(a.Plan, m.Subtasks)
-		members = append(members, admin.Member{
+		members = append(members, jobstatus.Member{
 			Instance: m.ID, Address: m.Address, Role: role, Since: a.began, Subtasks: m.Subtasks,
 			Partitions: partitions, KeyGroups: groups,
 		})
@@ -150,7 +144,7 @@ func (a *attempt) Members() (members []admin.Member) {
 func (a *attempt) GroupWarning() string { return a.txns.GroupWarning() }
 
 // FillCheckpoints implements status.Coordinated.
-func (a *attempt) FillCheckpoints(s *admin.Status) {
+func (a *attempt) FillCheckpoints(s *jobstatus.Status) {
 	a.fillCheckpoints(s, a.coordinator.Status())
 	a.keeper.Fill(s)
 	if list := a.unmergedTopics.Load(); list != nil {
@@ -170,24 +164,24 @@ func guarantee(s *Settings) string {
 
 // fillCheckpoints adds the last commit, the checkpoints in progress and the open transactions to s.
 // Until the attempt has committed a checkpoint, the last commit is the one that it has restored.
-func (a *attempt) fillCheckpoints(s *admin.Status, c coordinator.Status) {
+func (a *attempt) fillCheckpoints(s *jobstatus.Status, c coordinator.Status) {
 	if last := c.Last; last.Checkpoint > 0 {
-		s.Checkpoints.Committed = &admin.Committed{
+		s.Checkpoints.Committed = &jobstatus.Committed{
 			ID: int64(last.Checkpoint), Time: last.At, IdleAt: c.IdleAt, Manifest: last.Manifest.Name,
 		}
 	} else if a.Base.Checkpoint > 0 {
-		s.Checkpoints.Committed = &admin.Committed{
+		s.Checkpoints.Committed = &jobstatus.Committed{
 			ID: int64(a.Base.Checkpoint), Time: a.Base.Committed, Manifest: a.Base.Manifest.Name, Restored: true,
 		}
 	}
 	for _, o := range c.Open {
-		s.Checkpoints.InProgress = append(s.Checkpoints.InProgress, admin.InProgress{
+		s.Checkpoints.InProgress = append(s.Checkpoints.InProgress, jobstatus.InProgress{
 			ID: int64(o.Checkpoint), Phase: o.Phase, Since: o.Since, Acknowledged: o.Acknowledged,
 			Unaligned: o.Unaligned, InFlightBytes: o.InFlight,
 		})
 	}
 	for _, t := range c.Transactions {
-		s.Transactions = append(s.Transactions, admin.Transaction{
+		s.Transactions = append(s.Transactions, jobstatus.Transaction{
 			TransactionalID: t.Identity.TransactionalID, ProducerID: t.Identity.ProducerID,
 			Epoch: t.Identity.Epoch, Since: t.Since,
 			IdleSeconds: t.Idle.Seconds(),
@@ -233,7 +227,7 @@ func (j *Job) LookupKeys(ctx context.Context, operator string, keys []string) (t
 // to the new checkpoint while the old files still exist.
 func (j *Job) lastCommit() (checkpoint.Ref, error) {
 	last := j.status.LastCommit()
-	if c := brief.Of(j).Checkpoints.Committed; c != nil && record.CheckpointID(c.ID) > last.Checkpoint {
+	if c := j.Brief().Checkpoints.Committed; c != nil && record.CheckpointID(c.ID) > last.Checkpoint {
 		last = checkpoint.Ref{Checkpoint: record.CheckpointID(c.ID), Location: c.Manifest}
 	}
 	if last.Location == "" {

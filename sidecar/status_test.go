@@ -3,14 +3,14 @@ package sidecar
 import (
 	"testing"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar/coordinator"
 	"github.com/weirstream/weir/sidecar/internal/state/restore"
 )
 
 func TestWhatWasRestoredIsNoCommitOfTheAttempt(t *testing.T) {
 	a := &attempt{Point: restore.Point{Base: restore.Base{Checkpoint: 3}}}
-	var restored, own admin.Status
+	var restored, own jobstatus.Status
 	a.fillCheckpoints(&restored, coordinator.Status{})
 	a.fillCheckpoints(&own, coordinator.Status{Last: coordinator.Committed{Checkpoint: 4}})
 	if c := restored.Checkpoints.Committed; c.ID != 3 || !c.Restored {

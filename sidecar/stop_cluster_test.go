@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/tests/kafkatest"
@@ -70,7 +71,7 @@ func (c clusterStop) run(t *testing.T) {
 	}
 	g.startAll()
 	g.awaitVoters()
-	leader := g.role(admin.RoleCoordinator)
+	leader := g.role(jobstatus.RoleCoordinator)
 	order := slices.Insert(slices.DeleteFunc(slices.Clone(g.members), func(m *instance) bool { return m == leader }),
 		c.leaderAt, leader)
 	g.produce(200)
@@ -130,7 +131,7 @@ func TestASpareKeepsItsVoteForTheLastCheckpoint(t *testing.T) {
 		g := newServiceEnsemble(t, 2, true)
 		g.startAll()
 		g.awaitWorkers(g.members...)
-		spare, leader := g.role(admin.RoleWorker), g.role(admin.RoleCoordinator)
+		spare, leader := g.role(jobstatus.RoleWorker), g.role(jobstatus.RoleCoordinator)
 		g.setService(spare, false)
 		g.produce(100) // subtasks move only while records wait
 		g.awaitWorkers(leader)

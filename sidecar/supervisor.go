@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/base/backoff"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/report/verified"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
@@ -208,7 +208,7 @@ func timesFenced(before int, a *attempt, err error) int {
 // error of the last attempt.
 func (s *supervisor) pause(ctx context.Context, pause time.Duration, cause error) error {
 	s.settings.Logger.Error("the attempt failed; restarting", "pause", pause, "error", cause)
-	s.status.SetCause(admin.Recovering, cause)
+	s.status.SetCause(jobstatus.Recovering, cause)
 	select {
 	case <-time.After(pause):
 		return nil
@@ -224,7 +224,7 @@ func (s *supervisor) pause(ctx context.Context, pause time.Duration, cause error
 // checkpoint store, so that all instances exit. If a stop has timed out, it aborts the open
 // transactions.
 func (s *supervisor) once(ctx context.Context) (*attempt, error) {
-	s.status.SetState(admin.Recovering, "")
+	s.status.SetState(jobstatus.Recovering, "")
 	s.writes.Reset()
 	// The watchdog reports a hang if returned is not called in time after the context closing ends.
 	// The deferred calls run as over, a.close, returned, so that also covers a hang in a.close.

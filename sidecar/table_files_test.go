@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/sidecar/internal/instance/tablefiles"
 	"github.com/weirstream/weir/statestore"
@@ -150,7 +150,7 @@ func acceptTableFile(t *testing.T, e *kafkatest.Endpoint) {
 	g.startAll()
 	p.order(1)
 	p.await()
-	first := g.role(admin.RoleCoordinator)
+	first := g.role(jobstatus.RoleCoordinator)
 	p.replace(first.settings.Graph, 2, priceRows(2))
 	p.awaitFile(2)
 	p.order(2)
@@ -159,7 +159,7 @@ func acceptTableFile(t *testing.T, e *kafkatest.Endpoint) {
 	first.crash()
 	p.order(2)
 	p.await()
-	p.awaitRefusal(func() *sidecar.Job { return g.role(admin.RoleCoordinator).job }, "older than the table")
+	p.awaitRefusal(func() *sidecar.Job { return g.role(jobstatus.RoleCoordinator).job }, "older than the table")
 	for _, m := range g.members {
 		p.replace(m.settings.Graph, 3, priceRows(3))
 	}

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/virtual"
@@ -29,8 +28,8 @@ func TestEveryInstanceKnowsTheDropsAndTheDisksOfAll(t *testing.T) {
 		for _, m := range g.members {
 			g.e.Until("the whole job at "+m.settings.Instance, func(context.Context) error {
 				s := jobstatus.Complete(m.job.Status())
-				stored := slices.ContainsFunc(s.States, func(o admin.OperatorState) bool { return o.StoredBytes > 0 })
-				if s.Verdict.Kind != admin.VerdictDropping || len(s.Disks) != 4 || !stored {
+				stored := slices.ContainsFunc(s.States, func(o jobstatus.OperatorState) bool { return o.StoredBytes > 0 })
+				if s.Verdict.Kind != jobstatus.VerdictDropping || len(s.Disks) != 4 || !stored {
 					return fmt.Errorf("verdict %+v, disks %+v, states %+v", *s.Verdict, s.Disks, s.States)
 				}
 				return nil

@@ -9,7 +9,6 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
-	"github.com/weirstream/weir/internal/report/brief"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
@@ -109,7 +108,7 @@ func (c *jobCommits) Notified() checkpoint.Ref { return c.job.status.LastCommit(
 
 // Reported implements commits.Job.
 func (c *jobCommits) Reported() (checkpoint.Ref, time.Time) {
-	s := brief.Of(c.job)
+	s := c.job.Brief()
 	c.waits.Store(new(jobstatus.InputWaits(&s)))
 	last := s.Checkpoints.Committed
 	if last == nil {

@@ -3,7 +3,7 @@ package sidecar
 import (
 	"context"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/sidecar/assign"
 	"github.com/weirstream/weir/sidecar/internal/run/worker"
@@ -79,7 +79,7 @@ func (a *attempt) awaitStop(done <-chan struct{}) {
 		}
 		select {
 		case <-a.shutdown:
-			a.status.SetState(admin.Draining, "")
+			a.status.SetState(jobstatus.Draining, "")
 			a.drain()
 			return
 		case <-changed:

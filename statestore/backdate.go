@@ -13,7 +13,7 @@ import (
 // may have taken more checkpoints than the job. Any checkpoint after the first can continue from
 // the result.
 //
-// Backdated must be applied only once, and is for Weir's own packages.
+// Backdated must be applied only once.
 func Backdated(h record.StateHandle) record.StateHandle {
 	h.Paths = slices.Clone(h.Paths)
 	for i, file := range h.Paths {

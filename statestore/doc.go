@@ -2,8 +2,6 @@
 // snapshots at barriers. A Store belongs to one operator in one subtask, because a barrier reaches
 // the operators of a subtask at different times.
 //
-// This package is part of Weir's implementation. Programs that embed Weir use package weir.
-//
 // # Terms
 //
 //   - The cache is the tables in memory. The cold tier is the Pebble database below them. A flush

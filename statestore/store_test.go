@@ -12,7 +12,7 @@ import (
 
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/statestore/storetest"
-	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // TestMain keeps the random tests short; -rapid.checks=1000 makes them long.
@@ -23,7 +23,7 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-var _ topology.Table = (*statestore.Table)(nil)
+var _ verb.Table = (*statestore.Table)(nil)
 
 func TestMemory(t *testing.T) { storetest.Run(t, statestore.Options{Backend: statestore.Memory}) }
 

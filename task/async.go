@@ -116,7 +116,7 @@ func poll(s *Subtask, c *chain) (worked bool, err error) {
 	}
 	i := c.steps[0]
 	st := &s.steps[i]
-	err = st.call(func(topology.Operator) (err error) {
+	err = st.call(func(verb.Operator) (err error) {
 		worked, err = c.async.Poll(&st.owed)
 		return err
 	})

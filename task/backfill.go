@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/notation"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // An edit may add a reader, such as a sink, to a table that already has rows. That reader needs the
@@ -121,7 +122,7 @@ func (t *tableScan) take(route backfill.Route, b *record.Batch) error {
 	}
 	st := &t.subtask.steps[route.Step]
 	st.repeats = route.Repeats
-	err := st.call(func(op topology.Operator) error { return op.Process(b) })
+	err := st.call(func(op verb.Operator) error { return op.Process(b) })
 	st.repeats = false
 	if err != nil {
 		return err

@@ -197,7 +197,7 @@ func buildStep(s *Subtask, i int, st topology.Step) (err error) {
 	}
 	ctx := topology.OperatorContext{
 		Groups: s.opts.Plan.Groups, WithoutKafka: !s.opts.Feed.HasKafka(),
-		State: func(name string) (topology.Table, error) {
+		State: func(name string) (verb.Table, error) {
 			if s.steps[i].state == nil {
 				return nil, errors.New("the plan gives this operator no state")
 			}
@@ -246,7 +246,7 @@ func buildStep(s *Subtask, i int, st topology.Step) (err error) {
 	}
 	s.steps[i].parted, _ = s.steps[i].operator.(topology.Parted)
 	if st.Timed {
-		s.steps[i].timed, _ = s.steps[i].operator.(topology.Timed)
+		s.steps[i].timed, _ = s.steps[i].operator.(verb.Timed)
 	}
 	return err
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/weirstream/weir/exchange"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // This file takes a barrier through the chains of a subtask, and collects the subtask's part of the
@@ -254,7 +254,7 @@ func (s *Subtask) checkpointOf(b record.Barrier) *checkpoint {
 // (failing.go).
 func (s *Subtask) passStep(c *chain, i int) (more bool, err error) {
 	st, cp := &s.steps[i], c.passing
-	err = s.steps[i].call(func(op topology.Operator) (err error) {
+	err = s.steps[i].call(func(op verb.Operator) (err error) {
 		more, err = op.Barrier(cp.id, &st.owed)
 		return err
 	})

@@ -1,8 +1,6 @@
 // Package task runs subtasks: the loop that takes batches, passes them through chains of operators,
 // aligns barriers, freezes state and reports checkpoints.
 //
-// This package is part of Weir's implementation. Programs that embed Weir use package weir.
-//
 // # One goroutine, never blocked
 //
 // A subtask is one goroutine that runs every chain of the plan on its own share of partitions and

@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // An expression can fail on a version of a table's row that a later change replaces at once. Such
@@ -111,7 +112,7 @@ func passFailing(s *Subtask, c *chain, i int) error {
 	}
 
 	for st.failing.Len() > 0 {
-		if err := st.call(func(topology.Operator) error { return rejectOldest(s, i) }); err != nil {
+		if err := st.call(func(verb.Operator) error { return rejectOldest(s, i) }); err != nil {
 			return err
 		}
 	}

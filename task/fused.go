@@ -3,6 +3,7 @@ package task
 import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // Consecutive simple steps, such as a filter and a projection, can process a batch together without
@@ -16,8 +17,8 @@ const maxFused = 16
 
 // fusedSteps is the result of topology.Fuse. Package fuse describes the methods.
 type fusedSteps interface {
-	Add(op topology.Operator) bool
-	Encode(op topology.Operator, isLocal func(*record.Record) bool) bool
+	Add(op verb.Operator) bool
+	Encode(op verb.Operator, isLocal func(*record.Record) bool) bool
 	Begin(b *record.Batch, encode bool)
 	Step(n int) (results int, err error)
 	Fused() int
@@ -85,7 +86,7 @@ type partedSteps interface {
 // processPart passes the first records of b through the fused run, and returns the others.
 func (run *fusedRun) processPart(s *Subtask, b *record.Batch) (rest []record.Record, err error) {
 	encode := run.begin(s, b)
-	err = s.steps[run.steps[0]].call(func(topology.Operator) (err error) {
+	err = s.steps[run.steps[0]].call(func(verb.Operator) (err error) {
 		rest, err = run.parted.Part(partBytes)
 		return err
 	})
@@ -110,7 +111,7 @@ func (run *fusedRun) complete(s *Subtask, b *record.Batch, encode bool) error {
 	for n, i := range run.steps {
 		stats := &s.stats.Steps[i]
 		stats.RecordsIn.Add(int64(records))
-		err := s.steps[i].call(func(topology.Operator) (err error) {
+		err := s.steps[i].call(func(verb.Operator) (err error) {
 			records, err = run.Step(n)
 			return err
 		})
@@ -139,7 +140,7 @@ func (run *fusedRun) encode(s *Subtask, b *record.Batch) error {
 		}
 	}
 	s.stats.Steps[run.encoder].RecordsIn.Add(int64(len(b.Records)))
-	if err := s.steps[run.encoder].call(func(topology.Operator) error { return run.Finish() }); err != nil {
+	if err := s.steps[run.encoder].call(func(verb.Operator) error { return run.Finish() }); err != nil {
 		return err
 	}
 	return s.emit(run.encoder, b)

@@ -9,7 +9,7 @@ import (
 	"github.com/weirstream/weir/exchange"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/tests/guard"
-	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // endless is a source that hands out the same batch as often as it is told to, and a sink that takes everything.
@@ -58,7 +58,7 @@ func (e *endless) turn() {
 // still is state whose look-ups cost nothing.
 type still struct{ mapState }
 
-func (s still) Table(string) (topology.Table, error) { return s, nil }
+func (s still) Table(string) (verb.Table, error) { return s, nil }
 func (s still) Upsert(record.KeyGroup, []byte, int) ([]byte, bool, error) {
 	return s.m["all"], true, nil
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/weirstream/weir/exchange"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 func TestOnlyABusySubtaskKeepsBatchesOpen(t *testing.T) {
@@ -54,7 +55,7 @@ func (s *slowStep) Process(*record.Batch) error {
 func TestOpenBatchesLeaveDuringALongTurn(t *testing.T) {
 	const senders = 7
 	plan, ends, slow := countPlan(senders+1), &capacityCounter{}, &slowStep{clock: time.Unix(1, 0)}
-	plan.Steps[0].New = func(topology.OperatorContext) (topology.Operator, error) { return slow, nil }
+	plan.Steps[0].New = func(topology.OperatorContext) (verb.Operator, error) { return slow, nil }
 	mesh := exchange.NewMesh(exchange.MeshOptions{
 		Edges: len(plan.Edges), Subtasks: plan.Subtasks, Limit: 1 << 20,
 		Forward: func(int) bool { return false }, Wake: func(int) {},

@@ -5,6 +5,7 @@ import (
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // A step can have a merger, which holds its results until the barrier, and keeps only the last one
@@ -17,7 +18,7 @@ func (st *step) merge(b *record.Batch) error {
 	if st.merger == nil || len(b.Records) == 0 {
 		return nil
 	}
-	return st.call(func(topology.Operator) error { return st.merger.Process(b) })
+	return st.call(func(verb.Operator) error { return st.merger.Process(b) })
 }
 
 // releaseMerged passes on a part of what the merger of step i holds, and reports whether more remains.
@@ -27,7 +28,7 @@ func (s *Subtask) releaseMerged(i int, n record.CheckpointID) (more bool, err er
 		return false, nil
 	}
 
-	err = st.call(func(topology.Operator) (err error) {
+	err = st.call(func(verb.Operator) (err error) {
 		more, err = st.merger.Barrier(n, &st.owed)
 		return err
 	})

@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/exchange"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // narrow is a sink that has room for one write, until the subtask has nothing else to do. A barrier
@@ -149,7 +150,7 @@ func (flood) Poll() *record.Batch {
 func TestTheReasonOfAnEnd(t *testing.T) {
 	waker, saving := NewWaker(), make(chan struct{})
 	plan := countPlan(1)
-	plan.Steps[0].New = func(o topology.OperatorContext) (topology.Operator, error) {
+	plan.Steps[0].New = func(o topology.OperatorContext) (verb.Operator, error) {
 		table, err := o.State("counts")
 		return &picky{count: count{table}, saving: saving}, err
 	}

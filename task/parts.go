@@ -5,6 +5,7 @@ import (
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // partBytes is the approximate size of the results between two checks for backpressure. A few
@@ -110,7 +111,7 @@ func emitPart(s *Subtask, i int, part *record.Batch) (rest []record.Record, err 
 		return run.processPart(s, part)
 	}
 
-	err = s.steps[i].call(func(topology.Operator) (err error) {
+	err = s.steps[i].call(func(verb.Operator) (err error) {
 		rest, err = s.steps[i].parted.ProcessPart(part, partBytes)
 		return err
 	})

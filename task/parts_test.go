@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/exchange"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // runAlone has one subtask process the records of a partition, in batches of the given size, and
@@ -73,7 +74,7 @@ func TestPartsKeepTheirOrder(t *testing.T) {
 
 // inflating is an operator that makes a whole part of each record, and notes the memory that those are in.
 type inflating struct {
-	topology.Operator
+	verb.Operator
 	places map[*byte]bool
 }
 
@@ -154,7 +155,7 @@ func numberedPlan() *topology.Plan {
 	plan.Steps[0].Out = []topology.Target{{Kind: topology.ToOutput, Index: 1}}
 	plan.Steps = slices.Insert(plan.Steps, 0, topology.Step{
 		Name: "number", Chain: 1, Out: []topology.Target{{Kind: topology.ToStep, Index: 1}},
-		New: func(topology.OperatorContext) (topology.Operator, error) { return new(numbering), nil },
+		New: func(topology.OperatorContext) (verb.Operator, error) { return new(numbering), nil },
 	})
 	plan.Edges[0].Out = slices.Repeat(plan.Edges[0].Out, 2)
 	return plan

@@ -7,6 +7,7 @@ import (
 	"github.com/weirstream/weir/internal/testhook/planted"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // This file moves records through a subtask: it takes messages from the inputs of a chain, calls
@@ -30,7 +31,7 @@ func (s *Subtask) process(i int, b *record.Batch) error {
 	if s.steps[i].parted != nil {
 		return s.processParts(i, b)
 	}
-	if err := s.steps[i].call(func(op topology.Operator) error { return op.Process(b) }); err != nil {
+	if err := s.steps[i].call(func(op verb.Operator) error { return op.Process(b) }); err != nil {
 		return err
 	}
 	return s.emit(i, b)

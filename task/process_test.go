@@ -6,6 +6,7 @@ import (
 	"github.com/weirstream/weir/exchange"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // swappingStep drops all records. Like a keyed operator, it keeps the slice of its input and returns
@@ -26,7 +27,7 @@ func TestALongSliceDoesNotLeaveWithAReceivedBatch(t *testing.T) {
 	const long, batches = 2048, 3
 	swapping := &swappingStep{spare: make([]record.Record, 0, long)}
 	plan, ends := countPlan(2), &capacityCounter{}
-	plan.Steps[0].New = func(topology.OperatorContext) (topology.Operator, error) { return swapping, nil }
+	plan.Steps[0].New = func(topology.OperatorContext) (verb.Operator, error) { return swapping, nil }
 	mesh := exchange.NewMesh(exchange.MeshOptions{
 		Edges: len(plan.Edges), Subtasks: plan.Subtasks, Limit: 1 << 20,
 		Forward: func(int) bool { return false }, Wake: func(int) {},

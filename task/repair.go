@@ -30,10 +30,9 @@ type Corrector interface {
 	Barrier(n record.CheckpointID) error
 }
 
-// SharedTables returns the tables that several joins read by event time, where a join has a
-// watermark of its own for the table (reader.go in package sourceclock). No checkpoint stores that
-// watermark, so a replay cannot bring such a join to exactly the point where it was at the cut. It
-// is for Weir's own packages.
+// SharedTables returns the tables that several joins read by event time, where a join has a watermark
+// of its own for the table (reader.go in package sourceclock). No checkpoint stores that watermark, so
+// a replay cannot bring such a join to exactly the point where it was at the cut.
 func SharedTables(plan *topology.Plan) []string { return sourceclock.SharedTables(plan) }
 
 // correction runs the Corrector of a subtask.

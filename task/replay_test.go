@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/exchange"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // TestWhatHasGotFurtherIsOlder, and comes first where one chain has the records of several.
@@ -26,7 +27,7 @@ func TestWhatHasGotFurtherIsOlder(t *testing.T) {
 }
 
 // unchanged passes records on. It gets no barrier.
-type unchanged struct{ topology.Operator }
+type unchanged struct{ verb.Operator }
 
 func (unchanged) Process(*record.Batch) error { return nil }
 
@@ -35,7 +36,7 @@ func retryPlan(subtasks int) *topology.Plan {
 	p := countPlan(subtasks)
 	p.Steps = append(p.Steps, topology.Step{
 		Name: "f", Retries: true, Out: p.Sources[0].Out,
-		New: func(topology.OperatorContext) (topology.Operator, error) { return unchanged{}, nil },
+		New: func(topology.OperatorContext) (verb.Operator, error) { return unchanged{}, nil },
 	})
 	p.Sources[0].Out = []topology.Target{{Kind: topology.ToStep, Index: 1}}
 	return p

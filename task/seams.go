@@ -19,6 +19,7 @@ import (
 	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // This file has what a subtask exchanges with the rest of Weir: the interfaces of its source, sink
@@ -59,7 +60,7 @@ type Sink interface {
 // State is the keyed state of one operator in one subtask.
 type State interface {
 	// Table opens a table, at start only.
-	Table(name string) (topology.Table, error)
+	Table(name string) (verb.Table, error)
 	// Freeze takes a snapshot of the state as of barrier n. It runs on the subtask's goroutine and
 	// takes microseconds.
 	Freeze(n record.CheckpointID) Snapshot

@@ -93,10 +93,10 @@ func TestHeldRowsAreStoredBeforeNewerOnes(t *testing.T) {
 }
 
 // timedSubtask returns a subtask whose chain 1 has op as a timed step.
-func timedSubtask(t *testing.T, op topology.Operator, state State, now *time.Time) *Subtask {
+func timedSubtask(t *testing.T, op verb.Operator, state State, now *time.Time) *Subtask {
 	plan := countPlan(1)
 	plan.Steps[0].Timed = true
-	plan.Steps[0].New = func(topology.OperatorContext) (topology.Operator, error) { return op, nil }
+	plan.Steps[0].New = func(topology.OperatorContext) (verb.Operator, error) { return op, nil }
 	s, err := New(Options{
 		Plan: plan, Waker: NewWaker(), Source: &hot{}, Sink: &valve{}, InFlight: 1,
 		Mesh: exchange.NewMesh(exchange.MeshOptions{

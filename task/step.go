@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/internal/report/redact"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // step is the runtime of one operator.
@@ -32,12 +33,12 @@ type step struct {
 	// failing has the errors that wait for a settled barrier.
 	failing  *failing.Rows
 	name     string
-	operator topology.Operator
+	operator verb.Operator
 	// merges is true if the step holds its results until the barrier, and passes on only the last
 	// one of each key (merge.go). merger does that for the operator. It is nil if the step does not
 	// merge, or if the operator does so itself.
 	merges bool
-	merger topology.Operator
+	merger verb.Operator
 	// probe shows a sampling goroutine which step is running. call stores index in it, which is the
 	// position of this step in the plan.
 	probe *Probe
@@ -54,7 +55,7 @@ type step struct {
 	fused *fusedRun
 	// timed is the operator, if it is given watermarks. watermark is the last one that the step has
 	// passed downstream.
-	timed     topology.Timed
+	timed     verb.Timed
 	watermark int64
 	// retrier is nil unless the operator can ask for a retry.
 	retrier *retrier
@@ -76,7 +77,7 @@ type step struct {
 }
 
 // call runs f and names the operator in its error. A panic becomes an error too.
-func (st *step) call(f func(topology.Operator) error) (err error) {
+func (st *step) call(f func(verb.Operator) error) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			err = fmt.Errorf("%w %s: panic: %w", ErrOperator, st.name, redact.Wrap(fmt.Errorf("%v\n%s", p, debug.Stack())))

@@ -21,15 +21,16 @@ import (
 	"github.com/weirstream/weir/exchange"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 const groups = 12
 
-// tableMap is the part of a topology.Table that count uses, over a Go map.
+// tableMap is the part of a verb.Table that count uses, over a Go map.
 type tableMap struct {
-	topology.Table
+	verb.Table
 	m map[string][]byte
 }
 
@@ -60,7 +61,7 @@ func (t mapState) Tidy() error   { return nil }
 
 func (t mapState) Refill() (bool, error) { return false, nil }
 
-func (t mapState) Table(string) (topology.Table, error) { return t.tableMap, nil }
+func (t mapState) Table(string) (verb.Table, error) { return t.tableMap, nil }
 
 type counts map[string]uint64
 
@@ -73,7 +74,7 @@ func (c counts) Persist(context.Context) (record.StateHandle, error) {
 }
 
 // count counts records by key.
-type count struct{ table topology.Table }
+type count struct{ table verb.Table }
 
 func (c *count) Process(b *record.Batch) error {
 	for i := range b.Records {
@@ -123,7 +124,7 @@ func (t *totals) Barrier(_ record.CheckpointID, b *record.Batch) (more bool, err
 
 // telling has the operator of countPlan tell its totals.
 func telling(p *topology.Plan) *topology.Plan {
-	p.Steps[0].New = func(o topology.OperatorContext) (topology.Operator, error) {
+	p.Steps[0].New = func(o topology.OperatorContext) (verb.Operator, error) {
 		t, err := o.State("counts")
 		return &totals{count: count{t}, counts: t.(*tableMap)}, err
 	}
@@ -151,7 +152,7 @@ func countPlan(subtasks int) *topology.Plan {
 		},
 		Steps: []topology.Step{{Name: "count", Chain: 1, Keyed: true,
 			Out: []topology.Target{{Kind: topology.ToEdge, Index: 2}},
-			New: func(o topology.OperatorContext) (topology.Operator, error) {
+			New: func(o topology.OperatorContext) (verb.Operator, error) {
 				t, err := o.State("counts")
 				return &count{t}, err
 			}}},

@@ -9,7 +9,7 @@ import (
 
 	"github.com/weirstream/weir/exchange"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // watched is a source that always has a record, a sink, and a state that looks whether the source
@@ -95,4 +95,4 @@ type written struct {
 
 func (w written) Barrier(n record.CheckpointID, _ record.Identity) { w.tell(n) }
 
-var _ topology.Table = still{}
+var _ verb.Table = still{}

@@ -399,7 +399,7 @@ func (w *watermarks) advanceNode(s *Subtask, n *watermarkNode) (worked bool, err
 // fire lets a timed operator emit one part of what is due, and passes that on.
 func fire(s *Subtask, i int, w record.Watermark) (p verb.Progress, err error) {
 	st := &s.steps[i]
-	err = st.call(func(topology.Operator) (err error) {
+	err = st.call(func(verb.Operator) (err error) {
 		p, err = st.timed.Advance(w, &st.owed)
 		return err
 	})

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // chained is what each sink of a pipeline writes, as key=value, for records of one JSON source and
@@ -177,7 +179,8 @@ func TestStateByAKeyThatIsSetUpstream(t *testing.T) {
 			s.Operators[1].Key = "key"
 		})
 	}
-	for key, want := range map[string]Fate{"lower(page)": Kept, "upper(page)": Incompatible, "key": Incompatible} {
+	for key, want := range map[string]verb.Fate{"lower(page)": verb.Kept, "upper(page)": verb.Incompatible,
+		"key": verb.Incompatible} {
 		if got := Compare(keyed("lower(page)"), keyed(key),
 			func(string) bool { return false })[1].Changes[0]; got.Fate != want {
 			t.Errorf("keyed by %s: %s", key, got)
@@ -204,48 +207,50 @@ func TestStateByAKeyThatAnOperatorMakes(t *testing.T) {
 	others.FlatMap = "value.others"
 	for name, c := range map[string]struct {
 		was, is *Blueprint
-		want    Fate
+		want    verb.Fate
 	}{
-		"the same": {keyed("id", named("in", "id", "page")), keyed("id", named("in", "id", "page")), Kept},
+		"the same": {keyed("id", named("in", "id", "page")), keyed("id", named("in", "id", "page")), verb.Kept},
 		"another field": {
-			keyed("id", named("in", "id", "page")), keyed("id", named("in", "id", "ms")), Incompatible,
+			keyed("id", named("in", "id", "page")), keyed("id", named("in", "id", "ms")), verb.Incompatible,
 		},
 		"passed on once more": {
-			keyed("id", named("in", "id", "page")), keyed("id", named("in", "page", "page"), named("page", "id", "page")), Kept,
+			keyed("id", named("in", "id", "page")),
+			keyed("id", named("in", "page", "page"), named("page", "id", "page")), verb.Kept,
 		},
 		"another one before": {
 			keyed("id", named("in", "x", "page"), named("x", "id", "x")),
-			keyed("id", named("in", "x", "ms"), named("x", "id", "x")), Incompatible,
+			keyed("id", named("in", "x", "ms"), named("x", "id", "x")), verb.Incompatible,
 		},
 		"within an expression": {
-			keyed("[id, 1]", named("in", "id", "page")), keyed("[id, 1]", named("in", "id", "ms")), Incompatible,
+			keyed("[id, 1]", named("in", "id", "page")), keyed("[id, 1]", named("in", "id", "ms")), verb.Incompatible,
 		},
 		"a value of one expression": {
-			keyed("value", named("in", "", "page")), keyed("value", named("in", "", "ms")), Incompatible,
+			keyed("value", named("in", "", "page")), keyed("value", named("in", "", "ms")), verb.Incompatible,
 		},
 		"a column of the whole": {
-			keyed("value.id", named("in", "id", "page")), keyed("value.id", named("in", "id", "ms")), Incompatible,
+			keyed("value.id", named("in", "id", "page")), keyed("value.id", named("in", "id", "ms")), verb.Incompatible,
 		},
 		"a whole row": {
-			keyed("value", named("in", "id", "page")), keyed("value", named("in", "id", "page")), Kept,
+			keyed("value", named("in", "id", "page")), keyed("value", named("in", "id", "page")), verb.Kept,
 		},
 		"another whole row": {
-			keyed("value", named("in", "id", "page")), keyed("value", named("in", "id", "ms")), Incompatible,
+			keyed("value", named("in", "id", "page")), keyed("value", named("in", "id", "ms")), verb.Incompatible,
 		},
 		"text of another whole row": {
-			keyed("toJSON(value)", named("in", "id", "page")), keyed("toJSON(value)", named("in", "id", "ms")), Incompatible,
+			keyed("toJSON(value)", named("in", "id", "page")), keyed("toJSON(value)", named("in", "id", "ms")),
+			verb.Incompatible,
 		},
-		"members of elements": {keyed("value.id", each), keyed("value.id", others), Incompatible},
+		"members of elements": {keyed("value.id", each), keyed("value.id", others), verb.Incompatible},
 		"a map that only passes on": {
 			keyed("page", named("in", "page", "page")),
-			keyed("page", OperatorSpec{Name: "f", From: []string{"in"}, Filter: "true"}), Kept,
+			keyed("page", OperatorSpec{Name: "f", From: []string{"in"}, Filter: "true"}), verb.Kept,
 		},
 		"noted by no version before": {
 			&Blueprint{
 				Operators: []OperatorBlueprint{
 					{Name: "n", Key: "id", State: keyed("id", named("in", "id", "page")).Operators[1].State},
 				},
-			}, keyed("id", named("in", "id", "ms")), Kept,
+			}, keyed("id", named("in", "id", "ms")), verb.Kept,
 		},
 	} {
 		list := Compare(c.was, c.is, func(string) bool { return false })
@@ -398,7 +403,7 @@ func TestPreviouslyBeatsANameWithoutState(t *testing.T) {
 	count.Name, count.Previously = "counts", "raw"
 	now := compiled(t, func(s *Spec) { s.Operators, s.Sinks = []OperatorSpec{count}, out })
 	if got := Compare(before, now, func(string) bool { return false }); len(got) != 1 || got[0].From != "raw" ||
-		got[0].Changes[0].Fate != Kept {
+		got[0].Changes[0].Fate != verb.Kept {
 		t.Errorf("%+v", got)
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/migrate"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/convert"
@@ -14,26 +13,12 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/setup"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/waiting"
 	"github.com/weirstream/weir/topology/internal/compile/migration"
-	"github.com/weirstream/weir/topology/verb"
 )
 
 // When a job restarts with a changed pipeline, Compare matches the graph in its checkpoint, the
 // blueprint, with the new one. The result has a transition for each operator, which says whether
 // its state is kept, converted or lost. The other functions of this file apply the transitions to a
 // plan, or derive warnings from them. internal/compile/migrate has the rules.
-
-// Fate is the compatibility result for an operator, or for a part of its state, when a changed
-// pipeline restores a checkpoint or savepoint.
-type Fate = verb.Fate
-
-// The values of Fate. Dropped and Incompatible lose state, which the user must accept.
-const (
-	Kept         = verb.Kept
-	Migrated     = verb.Migrated
-	New          = verb.New
-	Dropped      = verb.Dropped
-	Incompatible = verb.Incompatible
-)
 
 // Change describes the effect of a pipeline change on an operator, or on one field of its state.
 type Change = decision.Change
@@ -117,10 +102,6 @@ func (p *Plan) KeepLacking(transitions []Transition, holds func(step string) boo
 	p.inner().SetLacking(setup.LackingAfter(migrate.Decisions(transitions), holds))
 }
 
-// CopyLacking copies the record of lacking fields, which KeepLacking has made, from another plan of
-// the same pipeline.
-func (p *Plan) CopyLacking(from *Plan) { p.inner().SetLacking(blueprint.LackingOf(from.Blueprint())) }
-
 // KeyFormNotes returns a note for each operator that keeps the first release's encoding of keys
 // (key form 0), where that encoding may matter. No state is lost by them.
 func (g *Graph) KeyFormNotes(transitions []Transition) []Change {
@@ -155,8 +136,7 @@ func (p *Plan) Forward(
 	return inflight.Forward(p.inner(), migrate.Decision(t), now, dir, walk, inFlight, emit)
 }
 
-// FormerRows are the records that wait in one step for a topic which the pipeline no longer writes. The type
-// is for Weir's own packages.
+// FormerRows are the records that wait in one step for a topic which the pipeline no longer writes.
 type FormerRows = action.FormerRows
 
 // FormerRows returns the steps in list whose records wait for a topic that the pipeline no longer

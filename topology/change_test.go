@@ -5,6 +5,8 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // compiled is a pipeline of a count by key, changed.
@@ -56,7 +58,7 @@ func TestStateOfAnotherFormIsNotRead(t *testing.T) {
 	was := compiled(t, nil)
 	was.Operators[1].State.Form = 0
 	got := Compare(was, compiled(t, nil), func(string) bool { return false })[1]
-	if !got.Empty || len(got.Losses()) != 1 || got.Changes[0].Fate != Incompatible {
+	if !got.Empty || len(got.Losses()) != 1 || got.Changes[0].Fate != verb.Incompatible {
 		t.Errorf("it is %+v", got)
 	}
 }
@@ -176,16 +178,16 @@ func TestCompareTellsOfLifetimes(t *testing.T) {
 	}
 	for _, c := range []struct {
 		was, is func(*Spec)
-		fate    Fate
+		fate    verb.Fate
 		says    string
 	}{
-		{nil, ttl("24h", ""), Migrated, "keys now have a TTL of 1d of event time"},
-		{ttl("24h", ""), nil, Migrated, "keys no longer expire; the TTL was 1d of event time"},
+		{nil, ttl("24h", ""), verb.Migrated, "keys now have a TTL of 1d of event time"},
+		{ttl("24h", ""), nil, verb.Migrated, "keys no longer expire; the TTL was 1d of event time"},
 		{
-			ttl("24h", ""), ttl("1h", "processing"), Migrated,
+			ttl("24h", ""), ttl("1h", "processing"), verb.Migrated,
 			"the TTL was 1d of event time and is now 1h of processing time",
 		},
-		{ttl("24h", ""), ttl("1440m", "event"), Kept, "its state is restored"},
+		{ttl("24h", ""), ttl("1440m", "event"), verb.Kept, "its state is restored"},
 	} {
 		got := Compare(compiled(t, c.was), compiled(t, c.is), func(string) bool { return false })[1].Changes[0]
 		if got.Fate != c.fate || got.Loses || !strings.Contains(got.Reason, c.says) {

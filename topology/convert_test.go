@@ -120,7 +120,7 @@ func TestAVerbMigratesItsState(t *testing.T) {
 	got, value := to(sizedState{Size: 2, Migrates: true}), ""
 	err := got.Converter(8, 8, time.Time{}, time.Time{}).Convert(verb.Entry{Table: "seen", Value: []byte("a")},
 		func(e verb.Entry) error { value = string(e.Value); return nil })
-	if !got.Rewrites() || got.Changes[0].Fate != Migrated || err != nil || value != "aa" {
+	if !got.Rewrites() || got.Changes[0].Fate != verb.Migrated || err != nil || value != "aa" {
 		t.Errorf("%+v gives %q, %v", got, value, err)
 	}
 }

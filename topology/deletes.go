@@ -3,7 +3,7 @@ package topology
 import "github.com/weirstream/weir/topology/internal/compile/dag"
 
 // KeylessPath is a way on which a tombstone becomes a record error, because the key of a destination
-// comes from fields. It is for Weir's own packages.
+// comes from fields.
 type KeylessPath dag.KeylessPath
 
 // KeylessPaths returns all such paths of g.

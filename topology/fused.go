@@ -3,6 +3,7 @@ package topology
 import (
 	"github.com/weirstream/weir/topology/internal/eval/fuse"
 	"github.com/weirstream/weir/topology/internal/eval/scanshare"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // Consecutive steps without state, such as a filter and a map, can be fused: one loop then runs
@@ -11,7 +12,7 @@ import (
 
 // Fuse returns an object that runs op and can take in the steps that follow it, or nil if op cannot
 // be fused. Its type may change in any release.
-func Fuse(op Operator) any {
+func Fuse(op verb.Operator) any {
 	if run := fuse.Start(op); run != nil {
 		return run
 	}

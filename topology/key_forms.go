@@ -12,9 +12,9 @@ import (
 // keyFormLength is the number of hexadecimal digits in a result of KeyForms.
 const keyFormLength = 12
 
-// KeyForms returns a digest for each upsert topic of how its keys are written. If that changes, a
-// new record no longer replaces the earlier one of its row. Checkpoints store the digests, so they
-// must stay the same in each release. It is for Weir's own packages.
+// KeyForms returns a digest for each upsert topic of how its keys are written. If that changes, a new
+// record no longer replaces the earlier one of its row. Checkpoints store the digests, so they must
+// stay the same in each release.
 //
 // It leaves out a topic whose destination decodes the keys, and so compares their values. It covers
 // the format and the columns of a key only if a script declares them. For any other key, an edit can

@@ -6,9 +6,9 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 )
 
-// NeedsOnlyLastRecords reports whether the final results that a stream leads to depend only on its last
-// record of each key. That is so if it reaches only upsert topics and tables, with its keys unchanged.
-// It is for Weir's own packages.
+// NeedsOnlyLastRecords reports whether the final results that a stream leads to depend only on its
+// last record of each key. That is so if it reaches only upsert topics and tables, with its keys
+// unchanged.
 func NeedsOnlyLastRecords(g *Graph, stream string) bool {
 	return needsOnlyLastRecords(g.inner(), stream)
 }

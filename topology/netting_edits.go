@@ -17,12 +17,12 @@ import (
 // versions do.
 const firstNettingVersion = 2
 
-// NewlyNettedText tells what NewlyNetted means for a sink. It is for Weir's own packages.
+// NewlyNettedText tells what NewlyNetted means for a sink.
 const NewlyNettedText = "Only the last record of each key in a checkpoint is written. " +
 	"If a consumer needs every update, set emit ('weir.emit' in SQL) to every_update."
 
-// NewlyNetted names the sinks of g that write net changes to a topic that received every update
-// under the stored plan. It is for Weir's own packages.
+// NewlyNetted names the sinks of g that write net changes to a topic that received every update under
+// the stored plan.
 //
 // An old plan does not tell which topics got net changes, so two cases are assumed to be no change.
 // One is a sink that asks for net changes itself. The other is a plan of firstNettingVersion in

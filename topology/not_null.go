@@ -6,7 +6,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/connect/encode"
 )
 
-// NotNull tells which nulls no record of an output topic may have. It is for Weir's own packages.
+// NotNull tells which nulls no record of an output topic may have.
 type NotNull struct {
 	// Sink is one that writes the topic.
 	Sink string

@@ -7,9 +7,9 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 )
 
-// OffsetUsers names the sources and operators that read the offsets of records, and the services
-// that get them in the IDs of events. The command that moves a source to other offsets uses the
-// list to warn of risks for them. It is for Weir's own packages.
+// OffsetUsers names the sources and operators that read the offsets of records, and the services that
+// get them in the IDs of events. The command that moves a source to other offsets uses the list to
+// warn of risks for them.
 func OffsetUsers(g *Graph) (names []string) {
 	inner := g.inner()
 	for i := range inner.Sources {

@@ -4,12 +4,6 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 )
 
-// Operator is one step of a chain.
-type Operator = dag.Operator
-
-// Timed is an Operator that uses watermarks.
-type Timed = dag.Timed
-
 // Parted is an Operator with chunked output. Its results may be much larger than its input, as with
 // an aggregate that keeps long strings.
 type Parted = dag.Parted
@@ -19,6 +13,3 @@ type Gated = dag.Gated
 
 // OperatorContext is what an operator is built with.
 type OperatorContext = dag.OperatorContext
-
-// Table is keyed state of one operator in one subtask.
-type Table = dag.Table

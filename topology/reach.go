@@ -6,12 +6,12 @@ import "github.com/weirstream/weir/topology/internal/compile/reach"
 // windows up to 10:00 would come out too low, so the rebuild must leave their rows alone. All later
 // windows are exact. The results that the missing records can affect are called their reach.
 
-// Reach describes the results that depend on missing records. It is for Weir's own packages.
+// Reach describes the results that depend on missing records.
 type Reach = reach.Reach
 
-// ReachOf returns the results in a topic that depend on missing records, or nil if none does.
-// missing maps a source to the latest time of a record that it has lost, or to record.EndOfTime if
-// that time is unknown. It is for Weir's own packages.
+// ReachOf returns the results in a topic that depend on missing records, or nil if none does. missing
+// maps a source to the latest time of a record that it has lost, or to record.EndOfTime if that time
+// is unknown.
 //
 // A rebuild can be asked to start at a given time, and then leaves out earlier records on purpose.
 // floor is the last millisecond that it leaves out, or record.NoTime without such a request. The
@@ -20,8 +20,7 @@ func ReachOf(g *Graph, topic string, missing map[string]int64, floor int64) *Rea
 	return reach.OfTopic(g.inner(), topic, missing, floor)
 }
 
-// StreamsBefore returns the set of sources and operators that feed the sinks of a topic. It is for
-// Weir's own packages.
+// StreamsBefore returns the set of sources and operators that feed the sinks of a topic.
 func StreamsBefore(g *Graph, topic string) map[string]bool {
 	var streams []string
 	for i := range g.Sinks {

@@ -17,7 +17,7 @@ import (
 // This file gives the code for repairs the facts that it needs about a graph: how each topic is
 // written, and which operators may give other results in a replay.
 
-// TopicUse is what a repair must know about an output topic. It is for Weir's own packages.
+// TopicUse is what a repair must know about an output topic.
 type TopicUse struct {
 	// Upserts is true if the topic holds a table: each record replaces the previous one with its
 	// key.
@@ -162,7 +162,7 @@ func describeSet(parts []string) string {
 	return strings.Join(slices.Compact(parts), "\n")
 }
 
-// EventTimeOf describes where a source with event time finds that time. It is for Weir's own packages.
+// EventTimeOf describes where a source with event time finds that time.
 func EventTimeOf(g *Graph, source string) string { return eventTimeOf(g.inner().Source(source)) }
 
 func eventTimeOf(s *dag.SourceNode) string {
@@ -174,7 +174,7 @@ func eventTimeOf(s *dag.SourceNode) string {
 
 // ReplayExceptions lists the parts of g because of which a replay of the same input can end with a
 // different row for some key. Unlike [Graph.Exceptions], it ignores differences in the intermediate
-// rows. It is for Weir's own packages.
+// rows.
 func ReplayExceptions(g *Graph, spec Spec) []Exception {
 	var list exceptions
 	for i := range spec.Operators {
@@ -195,8 +195,8 @@ func ReplayExceptions(g *Graph, spec Spec) []Exception {
 	return list
 }
 
-// ReplayExceptionsWithout lists the parts of g whose final rows can change in a replay that leaves
-// out the queries of some topics. It is for Weir's own packages.
+// ReplayExceptionsWithout lists the parts of g whose final rows can change in a replay that leaves out
+// the queries of some topics.
 func ReplayExceptionsWithout(g *Graph, spec Spec, topics []string) []Exception {
 	unused := Division{Topics: topics}.Unused(g.Blueprint())
 	spec.Operators = slices.DeleteFunc(slices.Clone(spec.Operators), func(o OperatorSpec) bool { return unused[o.Name] })
@@ -206,5 +206,5 @@ func ReplayExceptionsWithout(g *Graph, spec Spec, topics []string) []Exception {
 	return ReplayExceptions(g, spec)
 }
 
-// LacksSecrets reports whether g cannot run because of Spec.SkipSecrets. It is for Weir's own packages.
+// LacksSecrets reports whether g cannot run because of Spec.SkipSecrets.
 func LacksSecrets(g *Graph) bool { return g.inner().LacksSecrets }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // failer is what a runner needs of testing.T and rapid.T.
@@ -20,7 +21,7 @@ type failer interface {
 type runner struct {
 	t      failer
 	plan   *Plan
-	steps  [][]Operator // by subtask and step
+	steps  [][]verb.Operator // by subtask and step
 	states map[string]*memTable
 	// written are the records of each output, in order of arrival; writers the subtask that wrote each partition.
 	written [][]record.Record
@@ -32,13 +33,13 @@ func newRunner(t failer, plan *Plan) *runner {
 	r := &runner{t: t, plan: plan, states: map[string]*memTable{}, writers: map[string]int{}}
 	r.written = make([][]record.Record, len(plan.Outputs))
 	for subtask := range plan.Subtasks {
-		var ops []Operator
+		var ops []verb.Operator
 		for i, st := range plan.Steps {
 			op, err := st.New(OperatorContext{
 				Groups: plan.Groups,
 				Owns:   func(g record.KeyGroup) bool { return int(plan.Owners[g]) == subtask },
 				Now:    time.Now,
-				State: func(name string) (Table, error) {
+				State: func(name string) (verb.Table, error) {
 					return r.table(fmt.Sprintf("%d/%s/%s", subtask, st.Name, name)), nil
 				},
 				Reject:     func(rec *record.Record, cause error) error { return r.reject(subtask, i, rec, cause) },

@@ -55,9 +55,8 @@ func (p *Plan) ChooseFeatures(transitions []Transition, mayStart func(StateFeatu
 }
 
 // PrepareForInFlight gives p the stored features on which its destinations for in-flight records
-// depend. Joins that run as a star exchange other records than a chain of joins does, so their
-// stored records fit only a plan that has the star too. [Plan.ChooseFeatures] must follow. It is
-// for Weir's own packages.
+// depend. Joins that run as a star exchange other records than a chain of joins does, so their stored
+// records fit only a plan that has the star too. [Plan.ChooseFeatures] must follow.
 func PrepareForInFlight(p *Plan, transitions []Transition) {
 	setup.KeepStars(p.inner(), migrate.Decisions(transitions))
 }
@@ -90,16 +89,6 @@ func (p *Plan) SetFeatures(features map[StateFeature][]string) {
 			f.Set(p.inner(), uses)
 		}
 	}
-}
-
-// ContinuedFeatures returns the features of the stored state with which operators continue.
-func ContinuedFeatures(transitions []Transition) (features []StateFeature) {
-	for _, f := range stateFeatures {
-		if f.Continues(migrate.Decisions(transitions)) {
-			features = append(features, f.name)
-		}
-	}
-	return features
 }
 
 // StoredAs returns the step under whose name a checkpoint has the entries of t. That is t.From, unless

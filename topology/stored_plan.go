@@ -10,7 +10,7 @@ import (
 )
 
 // PlanTexts caches the blueprint that each checkpoint of one attempt stores, because deriving it is
-// costly. The zero value is ready for use by any goroutine. It is for Weir's own packages.
+// costly. The zero value is ready for use by any goroutine.
 type PlanTexts struct {
 	// Seeks is the JSON list of the values of --seek that the job has applied, which the blueprint
 	// carries along. It must be set before the first use.

@@ -7,33 +7,14 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-func TestAGraphThatAProgramDescribesIsComparedByThoseWords(t *testing.T) {
-	for want, edit := range map[string]func(*Graph){
-		"the key is now region":            func(g *Graph) { g.Operators[2].KeyedBy = "region" },
-		"the key is now shop (lower case)": func(g *Graph) { g.Operators[2].KeyMeans = "lower case" },
-		"is now computed in another way":   func(g *Graph) { g.Operators[0].Does = "drop the test shops" },
-	} {
-		spec := editableSpec()
-		spec.Operators[2].From = []string{"keyed"}
-		edited := compile(t, spec)
-		edit(edited)
-
-		got := transitionTo(Compare(compile(t, spec).Blueprint(), edited.Blueprint(), noSameKeys), "total")
-		if !strings.Contains(got.Changes[0].Reason, want) {
-			t.Errorf("got %v, want %s", got.Changes, want)
-		}
-		got = transitionTo(Compare(edited.Blueprint(), edited.Blueprint(), noSameKeys), "total")
-		if !got.Changes[0].Unchanged {
-			t.Errorf("without an edit: %v", got.Changes)
-		}
-	}
-}
-
 func keyedBy(t *testing.T, key string) *Blueprint {
 	t.Helper()
-	spec := editableSpec()
-	spec.Operators[2].Key = key
-	return compile(t, spec).Blueprint()
+	return compile(t, Spec{
+		Job:       "job",
+		Sources:   []SourceSpec{{Name: "in", Topic: "in", Format: "json"}},
+		Operators: []OperatorSpec{{Name: "total", From: []string{"in"}, Key: key, Aggregate: countAll}},
+		Sinks:     []SinkSpec{{Name: "out", Topic: "out", From: []string{"total"}}},
+	}).Blueprint()
 }
 
 func TestAPlanWithADeepExpressionCanBeRead(t *testing.T) {

@@ -40,9 +40,8 @@ func UnpackerOf(stored *Blueprint, step string, groups int) (_ Unpacker, operato
 // Unfolder visits the entries of a step, which it makes from those of another step with the same keys.
 type Unfolder func(stored verb.Scan, visit func(verb.Entry) error) error
 
-// UnfolderOf returns the Unfolder of a stage that a star join has not stored, and home, the step
-// that stores the facts, whose entries the Unfolder needs. It returns nil for any other step. It is
-// for Weir's own packages.
+// UnfolderOf returns the Unfolder of a stage that a star join has not stored, and home, the step that
+// stores the facts, whose entries the Unfolder needs. It returns nil for any other step.
 func UnfolderOf(stored *Blueprint, step string) (_ Unfolder, home string) {
 	l := blueprint.StarOf(stored, step)
 	if !l.Omits(step) {

@@ -25,9 +25,8 @@ import (
 // had the field. Any goroutine may call UnseenFields.
 func (g *Graph) UnseenFields() []string { return unseenFields(g.inner()) }
 
-// Warnings gives the SchemaProblems and UnseenFields of a graph. Unlike those methods, it builds
-// the internal graph only once, so it is cheap enough for each request of the job's status. It is
-// for Weir's own packages.
+// Warnings gives the SchemaProblems and UnseenFields of a graph. Unlike those methods, it builds the
+// internal graph only once, so it is cheap enough for each request of the job's status.
 type Warnings struct {
 	// Fields returns the counter of each watched field, with its message from UnseenFields. InSeconds
 	// returns the other messages of UnseenFields. Any goroutine may call these functions.

@@ -13,5 +13,5 @@ import (
 func ViewProperty() verb.Property { return views.Property() }
 
 // ViewsOf describes the upsert topics of g, in the order of its sinks. The decoders of formats with
-// schemas need a graph that has loaded them. ViewsOf is for Weir's own packages.
+// schemas need a graph that has loaded them.
 func ViewsOf(g *Graph) []viewdef.View { return views.Of(g.inner()) }

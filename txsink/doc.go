@@ -1,7 +1,5 @@
 // Package txsink writes results to Kafka, exactly once.
 //
-// This package is part of Weir's implementation. Programs that embed Weir use package weir.
-//
 // # One transaction for all
 //
 // Each subtask writes through its own handle on the Writer, called a lane. All lanes write with one

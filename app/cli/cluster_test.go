@@ -14,6 +14,7 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/app/cli/render"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/tests/ports"
 )
 
@@ -23,8 +24,9 @@ type aGroup struct {
 	refusal *admin.ChangeError
 }
 
-func (aGroup) Status() admin.Status { return aStatus() }
-func (aGroup) Own() admin.Status    { return aStatus() }
+func (aGroup) Status() jobstatus.Status  { return aStatus() }
+func (g aGroup) Brief() jobstatus.Status { return g.Status() }
+func (aGroup) Own() jobstatus.Status     { return aStatus() }
 
 func (g aGroup) Cluster() (admin.Cluster, bool) { return g.cluster, true }
 
@@ -230,7 +232,9 @@ func TestAJobOfTwoGoesOnWithOne(t *testing.T) {
 	r.start("run", lost)
 	gone := r.instance
 	r.start("run", left)
-	r.await("two instances at work", func(s admin.Status) bool { return s.State == admin.Running && len(s.Members) == 2 })
+	r.await("two instances at work", func(s jobstatus.Status) bool {
+		return s.State == jobstatus.Running && len(s.Members) == 2
+	})
 	r.awaitCopies()
 	says(t, exitFine, []string{"voters 2, of which 2 must answer"}, "cluster", "status", lost,
 		"--address", follower(t, ports[2:]))
@@ -249,7 +253,7 @@ func TestAJobOfTwoGoesOnWithOne(t *testing.T) {
 		}
 		return err
 	})
-	r.await("a word on how to go on", func(s admin.Status) bool {
+	r.await("a word on how to go on", func(s jobstatus.Status) bool {
 		return strings.Contains(s.Reason, "weir cluster recover")
 	})
 	says(t, exitFailed, nil, "cluster", "remove", left, "weir-0")

@@ -13,6 +13,7 @@ import (
 
 	"github.com/weirstream/weir/app/cli/render"
 	"github.com/weirstream/weir/app/dlq"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/topology"
 )
@@ -58,8 +59,8 @@ func (d *dlqCommand) redriveRejects(ctx context.Context, cmd *cobra.Command, o d
 		return asUsage(err)
 	}
 
-	options := sidecar.RedriveOptions{DryRun: o.DryRun, Overwrite: slices.Contains(o.Accept, dlq.Overwrites)}
-	var report sidecar.RedriveReport
+	options := sqltable.RedriveOptions{DryRun: o.DryRun, Overwrite: slices.Contains(o.Accept, dlq.Overwrites)}
+	var report sqltable.RedriveReport
 	var err error
 	d.countRedrive(ctx, cmd, o, func() redriveOutcome {
 		report, err = sidecar.RedriveRejects(ctx, d.conf, d.sink, options)
@@ -77,7 +78,7 @@ func (d *dlqCommand) redriveRejects(ctx context.Context, cmd *cobra.Command, o d
 // writeRejectsReport prints the counts of a redrive. A record is superseded if a newer record has
 // its key. It is unverified, and was not written, if Weir cannot rule out that it would overwrite a
 // newer row. It is refused if it still does not fit the target table.
-func writeRejectsReport(out io.Writer, r sidecar.RedriveReport, dryRun bool) error {
+func writeRejectsReport(out io.Writer, r sqltable.RedriveReport, dryRun bool) error {
 	written := "written"
 	if dryRun {
 		written = "would be written"
@@ -89,7 +90,7 @@ func writeRejectsReport(out io.Writer, r sidecar.RedriveReport, dryRun bool) err
 }
 
 // rejectsOutcome returns the error that decides the exit status.
-func rejectsOutcome(r sidecar.RedriveReport, err error) error {
+func rejectsOutcome(r sqltable.RedriveReport, err error) error {
 	switch {
 	case err != nil:
 		return fmt.Errorf("%w; running the command again continues without repeating a record", err)

@@ -17,8 +17,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/tool/embedded"
 	"github.com/weirstream/weir/tests/kafkatest"
 )
@@ -296,7 +296,7 @@ func TestAPausedJobShowsItsLag(t *testing.T) {
 	interrupt()
 	r.order("a", 1)
 	r.kafka.Until("a lag", func(context.Context) error {
-		var s admin.Status
+		var s jobstatus.Status
 		if err := json.Unmarshal(r.says("v1", []string{"status", running, "--output=json"}, exitFine), &s); err != nil {
 			return err
 		}

@@ -121,7 +121,7 @@ func (c *rollbackCommand) plan(ctx context.Context) (_ *upgrade.Rollback, err er
 	}
 	c.options.Exceptions = c.replayExceptions
 	c.unreachable = c.findInstances()
-	return c.job.PlanRollbackWith(ctx, c.options)
+	return c.job.PlanRollback(ctx, c.options)
 }
 
 // carryOut stores the request unless an earlier run has, and waits for the roll and the

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/internal/tool/instance"
 	"github.com/weirstream/weir/tests/kafkatest"
@@ -143,7 +144,7 @@ func (r *rig) address() (string, error) {
 }
 
 // await waits until the status is as it should be.
-func (r *rig) await(what string, ok func(admin.Status) bool) {
+func (r *rig) await(what string, ok func(jobstatus.Status) bool) {
 	r.t.Helper()
 	var last error
 	defer func() {
@@ -249,7 +250,7 @@ func TestFault28AFullDiskHoldsCheckpointsBack(t *testing.T) {
 	}
 	defer filler.Close()
 	r.produce(100)
-	r.await("checkpoints that wait for the store", func(s admin.Status) bool {
+	r.await("checkpoints that wait for the store", func(s jobstatus.Status) bool {
 		if _, err := filler.Write(make([]byte, 8<<20)); !errors.Is(err, syscall.ENOSPC) { // again: collecting has made room
 			t.Fatalf("filling the store: %v", err)
 		}
@@ -259,8 +260,8 @@ func TestFault28AFullDiskHoldsCheckpointsBack(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.awaitCopies()
-	r.await("a store that takes everything", func(s admin.Status) bool {
-		return s.State == admin.Running && s.Store.Error == "" && len(s.Failures) == 0
+	r.await("a store that takes everything", func(s jobstatus.Status) bool {
+		return s.State == jobstatus.Running && s.Store.Error == "" && len(s.Failures) == 0
 	})
 	// One each time.
 	if n := strings.Count(r.logged(), "no space left"); n == 0 || n != strings.Count(r.logged(), "accepts writes again") {

@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/base/backoff"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/report/seldom"
 	"github.com/weirstream/weir/sidecar"
 )
@@ -42,7 +43,7 @@ func awaitSchemas(ctx context.Context, c *config.Config, settings *sidecar.Setti
 	}
 	ctx, stop := interruptible(ctx)
 	defer stop()
-	job := &waitingJob{started: time.Now(), identity: admin.Identity{
+	job := &waitingJob{started: time.Now(), identity: jobstatus.Identity{
 		Job: c.Job, Instance: settings.Instance, Version: settings.Version, Guarantee: c.Checkpoint.Guarantee,
 	}}
 	job.reason.Store(new(waitingForSchemas + " from the schema registry"))
@@ -96,19 +97,22 @@ const maxRegistryPause = 5 * time.Second
 
 // waitingJob is the admin.Job of an instance that does not have its schemas yet.
 type waitingJob struct {
-	identity admin.Identity
+	identity jobstatus.Identity
 	started  time.Time
 	// reason says in the status why the job waits. load writes it while the HTTP server reads it.
 	reason atomic.Pointer[string]
 }
 
 // Own implements admin.Job.
-func (j *waitingJob) Own() admin.Status {
-	return admin.Status{Identity: j.identity, State: admin.Starting, Started: j.started, Reason: *j.reason.Load()}
+func (j *waitingJob) Own() jobstatus.Status {
+	return jobstatus.Status{Identity: j.identity, State: jobstatus.Starting, Started: j.started, Reason: *j.reason.Load()}
 }
 
 // Status implements admin.Job.
-func (j *waitingJob) Status() admin.Status { return j.Own() }
+func (j *waitingJob) Status() jobstatus.Status { return j.Own() }
+
+// Brief implements admin.Job.
+func (j *waitingJob) Brief() jobstatus.Status { return j.Own() }
 
 // serve answers HTTP requests until end is called, which frees the address for the job. stop is
 // called if weir stop asks a single instance to stop.

@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/app/cli/render"
 	"github.com/weirstream/weir/internal/formats/duration"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
 // This file is weir status, which fetches a job's status over HTTP. Package render formats it.
@@ -126,12 +127,12 @@ type statusView struct {
 	watch   bool
 	verbose bool
 	// before is the previous status, for computing rates.
-	before *admin.Status
+	before *jobstatus.Status
 }
 
 // show prints s, and keeps it for the rates of the next call. With --watch, text replaces the
 // screen, and JSON has one line for each status.
-func (v *statusView) show(s admin.Status) error {
+func (v *statusView) show(s jobstatus.Status) error {
 	defer func() { v.before = &s }()
 	if v.json {
 		if v.watch {

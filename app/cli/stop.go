@@ -17,6 +17,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/formats/duration"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar"
 )
 
@@ -260,13 +261,13 @@ func stopJob(ctx context.Context, c *config.Config, at *target, save bool) error
 type undrainedError struct{ error }
 
 // inOrder returns an error unless the last status shows a completed graceful shutdown.
-func inOrder(last *admin.Status) error {
+func inOrder(last *jobstatus.Status) error {
 	switch {
-	case last.State == admin.Stopped && last.Reason == "":
+	case last.State == jobstatus.Stopped && last.Reason == "":
 		return nil
-	case last.State == admin.Stopped:
+	case last.State == jobstatus.Stopped:
 		return undrainedError{fmt.Errorf("job %s has ended without a graceful shutdown: %s", last.Job, last.Reason)}
-	case last.State == admin.Failed:
+	case last.State == jobstatus.Failed:
 		return fmt.Errorf("job %s has failed: %s", last.Job, last.Reason)
 	}
 	return undrainedError{fmt.Errorf("job %s has ended, and did not report whether its last checkpoint is committed: "+

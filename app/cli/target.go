@@ -14,6 +14,7 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
 // This file finds the address, the token and the TLS settings with which a command calls the HTTP
@@ -145,7 +146,7 @@ func configuredTarget(job string, h config.HTTP) (t *target, err error) {
 }
 
 // status fetches the status of the instance. It fails if another job than t.job runs there.
-func (t *target) status(ctx context.Context, client *http.Client) (admin.Status, error) {
+func (t *target) status(ctx context.Context, client *http.Client) (jobstatus.Status, error) {
 	s, err := admin.Fetch(ctx, client, t.URL())
 	if err == nil && t.job != "" && s.Job != t.job {
 		err = fmt.Errorf("job %s answers at %s, and not %s: name the right instance with --address, "+

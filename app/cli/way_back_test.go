@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
 const countByAmount = "INSERT INTO totals SELECT CAST(amount AS STRING), COUNT(*) FROM orders GROUP BY 1;\n"
@@ -222,7 +222,7 @@ func TestRetentionWarningsIgnoreTheCheckpointOfTheLastEdit(t *testing.T) {
 	const offsetAtEdit = 2
 	r.kafka.Until("a position after the edit", func(context.Context) error {
 		r.order("ignored", -1)
-		s := decoded[admin.Status](t, r.says("v1", []string{"status", file, "-o", "json"}, exitFine))
+		s := decoded[jobstatus.Status](t, r.says("v1", []string{"status", file, "-o", "json"}, exitFine))
 		if len(s.Inputs) != 1 || s.Inputs[0].Position <= offsetAtEdit {
 			return fmt.Errorf("the job watches %+v", s.Inputs)
 		}

@@ -298,12 +298,12 @@ func (s *state) table(name string) *memstate.Table {
 	return s.tables[name]
 }
 
-func (s *state) Table(name string) (topology.Table, error) { return s.table(name), nil }
-func (*state) Tidy() error                                 { return nil }
-func (*state) Refill() (bool, error)                       { return false, nil }
-func (s *state) Full() bool                                { return s.attempt.full }
-func (s *state) Stalls() bool                              { return s.attempt.stalls }
-func (*state) Filling() bool                               { return false }
+func (s *state) Table(name string) (verb.Table, error) { return s.table(name), nil }
+func (*state) Tidy() error                             { return nil }
+func (*state) Refill() (bool, error)                   { return false, nil }
+func (s *state) Full() bool                            { return s.attempt.full }
+func (s *state) Stalls() bool                          { return s.attempt.stalls }
+func (*state) Filling() bool                           { return false }
 
 // Freeze copies the state into the open checkpoint. A finite job is never restored, so it skips the
 // copy.

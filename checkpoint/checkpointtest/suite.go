@@ -1,6 +1,4 @@
 // Package checkpointtest is the acceptance suite of checkpoint.Store: what every implementation must do.
-//
-// This package is part of Weir's implementation. Programs that embed Weir use package weir.
 package checkpointtest
 
 import (

@@ -1,7 +1,5 @@
 // Package assign gives the subtasks of a job to its instances.
 //
-// This package is part of Weir's implementation. Programs that embed Weir use package weir.
-//
 // The plan fixes which source partitions, key groups and output partitions a subtask owns,
 // whichever instance runs it. So each of those has one owner in every assignment. The assignment is
 // balanced: the instances' numbers of subtasks differ by at most one. It is sticky: a subtask stays

@@ -1,7 +1,5 @@
 // Package control defines the messages between the coordinator of an attempt and its workers.
 //
-// This package is part of Weir's implementation. Programs that embed Weir use package weir.
-//
 // A worker runs some of the job's subtasks. The coordinator deploys an attempt to each worker
 // (Deploy), begins when all are ready (Ready, Begin), sends barriers (Trigger), and gets an
 // acknowledgement from each subtask (Report). Where records were in flight at the checkpoint, the

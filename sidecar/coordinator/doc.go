@@ -1,8 +1,6 @@
 // Package coordinator runs the checkpoints of one attempt: it drives the pure core
 // barrier.Coordinator, carrying out its actions and telling it how they ended.
 //
-// This package is part of Weir's implementation. Programs that embed Weir use package weir.
-//
 // One goroutine owns the core and everything gathered for open checkpoints. Each action that does
 // I/O (open a transaction, write a manifest, commit, check markers) runs in a goroutine of its own
 // and answers with an event; the core decides what may run at the same time as what. This package

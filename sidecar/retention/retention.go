@@ -1,8 +1,6 @@
 // Package retention warns before Kafka's retention deletes input that a restore would have to read
 // again.
 //
-// This package is part of Weir's implementation. Programs that embed Weir use package weir.
-//
 // A checkpoint is usable only while the input after it exists. Brokers keep deleting records while
 // a job is stalled or lags. Once they pass its last committed position, the next restart stops at
 // the gap. A Guard therefore compares positions with the logs periodically. It uses record

@@ -6,9 +6,9 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/internal/state/ops"
@@ -23,7 +23,7 @@ type Job struct {
 	Settings settings.Settings
 	Catalog  *checkpoint.Catalog
 	// Addresses fetch the job's status. Each call may reach another instance.
-	Addresses []func(context.Context) (admin.Status, error)
+	Addresses []func(context.Context) (jobstatus.Status, error)
 	// Instances is the number of instances after the roll. If it is 0, the number before the upgrade
 	// is used, or cluster.expect if that is lower.
 	Instances int

@@ -3,6 +3,7 @@ package upgrade
 import (
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // warnOfKeyDigits adds a warning for each sink in whose keys a release up to plan version 5 may have
@@ -15,7 +16,7 @@ func (u *Upgrade) warnOfKeyDigits() {
 	}
 	for _, name := range sinks {
 		u.Comparison.Changes = append(u.Comparison.Changes, topology.Change{
-			Operator: name, Fate: topology.Kept, Warning: true,
+			Operator: name, Fate: verb.Kept, Warning: true,
 			Reason: "if a timestamp in its key has more digits than the key's schema keeps, the running release cuts " +
 				"them, but this one treats the key as a record error; in that case, give the key a schema with a finer " +
 				"unit, or drop the digits before the key is made, in SQL by declaring its column as TIMESTAMP(3) or " +

@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
 // Postpone lets the running pipeline write results again if the deployment of the new one has
@@ -20,7 +20,7 @@ import (
 func (r *Rebuild) Postpone(ctx context.Context) (continues bool, _ error) {
 	j := r.job
 	s, _ := j.status(ctx)
-	changed := func(m admin.Member) bool { return m.Revision == r.Revision }
+	changed := func(m jobstatus.Member) bool { return m.Revision == r.Revision }
 	// There is no failed deployment if the replay has begun, if the rebuild needs no new pipeline,
 	// or if an instance has that pipeline.
 	if r.Resumed || r.Unchanged || s != nil && slices.ContainsFunc(members(s), changed) {

@@ -91,14 +91,9 @@ type Rollback struct {
 
 // PlanRollback plans a return to the old pipeline, which is the one in j.Settings. It finds the
 // newest change that replaced that pipeline, verifies the savepoint from before the change, and
-// works out which results would be written twice. A savepoint name, unless it is empty, selects the
+// works out which results would be written twice. o.Savepoint, unless it is empty, selects the
 // change to undo. The job need not run.
-func (j *Job) PlanRollback(ctx context.Context, savepoint string) (r *Rollback, err error) {
-	return j.PlanRollbackWith(ctx, RollbackOptions{Savepoint: savepoint})
-}
-
-// PlanRollbackWith is PlanRollback with further choices.
-func (j *Job) PlanRollbackWith(ctx context.Context, o RollbackOptions) (r *Rollback, err error) {
+func (j *Job) PlanRollback(ctx context.Context, o RollbackOptions) (r *Rollback, err error) {
 	r = &Rollback{Job: j.Settings.Job, Stage: Planned, Calls: callsOf(j.Settings.Graph), job: j, options: o}
 	if r.upgrade, err = j.changeToUndo(ctx, o.Savepoint); err != nil {
 		return nil, err

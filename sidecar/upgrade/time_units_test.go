@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/sidecar/internal/state/ops"
 	"github.com/weirstream/weir/topology"
@@ -37,9 +37,9 @@ func TestAnUpgradeFindsTheTimesThatWereGuessed(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		job := &Job{Addresses: []func(context.Context) (admin.Status, error){
-			func(context.Context) (admin.Status, error) {
-				return admin.Status{Notices: []admin.Notice{{Node: "orders", Cause: c.cause.String(), Count: 1}}}, nil
+		job := &Job{Addresses: []func(context.Context) (jobstatus.Status, error){
+			func(context.Context) (jobstatus.Status, error) {
+				return jobstatus.Status{Notices: []jobstatus.Notice{{Node: "orders", Cause: c.cause.String(), Count: 1}}}, nil
 			},
 		}}
 		job.Settings.Graph = script.Graph

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/revision"
 	"github.com/weirstream/weir/sidecar/internal/state/ops"
@@ -125,7 +125,7 @@ func (j *Job) noRollback(ctx context.Context, last *checkpoint.Manifest) error {
 // startFrom completes From and To for a job with the given instances, the coordinator first. If the
 // pipeline stays the same, the upgrade is one of the binary, and From describes an instance that
 // lacks the new version.
-func (u *Upgrade) startFrom(all []admin.Member) {
+func (u *Upgrade) startFrom(all []jobstatus.Member) {
 	u.Instances, u.From = len(all), checkpoint.Release{Revision: all[0].Revision, Version: all[0].Version}
 	if u.From.Revision != u.To.Revision {
 		return
@@ -133,7 +133,7 @@ func (u *Upgrade) startFrom(all []admin.Member) {
 	if u.To.Version == "" {
 		u.To.Version = u.job.Settings.Version
 	}
-	switch i := slices.IndexFunc(all, func(m admin.Member) bool { return m.Version != u.To.Version }); {
+	switch i := slices.IndexFunc(all, func(m jobstatus.Member) bool { return m.Version != u.To.Version }); {
 	case i < 0:
 		u.Unchanged = true
 	// The first release of Weir reports no version. With an empty From, weir rollback sends no
@@ -151,7 +151,7 @@ const abandonedAfter = time.Hour
 
 // resume adopts the newest record if it is of the same upgrade and its savepoint is still the way
 // back. The argument all lists the job's instances, and is empty if the job does not answer.
-func (u *Upgrade) resume(ctx context.Context, all []admin.Member) error {
+func (u *Upgrade) resume(ctx context.Context, all []jobstatus.Member) error {
 	r, err := u.job.findUpgrade(ctx, func(*checkpoint.Upgrade) bool { return true })
 	// The caller plans a new upgrade if there is no such record, or if its savepoint cannot be
 	// used.
@@ -200,7 +200,7 @@ func verify(ctx context.Context, saved *checkpoint.Saved, remedy string) error {
 // was rolled back if the job has restored its savepoint. It was replaced if the coordinator runs a
 // third revision. It was abandoned if no instance has its release after abandonedAfter. If all is
 // empty, the job does not answer, and only a rollback can be detected.
-func underWay(r *checkpoint.Upgrade, last *checkpoint.Manifest, all []admin.Member) bool {
+func underWay(r *checkpoint.Upgrade, last *checkpoint.Manifest, all []jobstatus.Member) bool {
 	if last.Savepoint != nil && last.Savepoint.Digest == r.Digest {
 		return false
 	}
@@ -261,7 +261,7 @@ const (
 // restoresInFlight reports whether s proves that a release can restore a savepoint with in-flight
 // records. The status s comes from one instance, and a cluster may run several versions, so s
 // counts only if that instance has the version of the release.
-func restoresInFlight(release checkpoint.Release, s *admin.Status) bool {
+func restoresInFlight(release checkpoint.Release, s *jobstatus.Status) bool {
 	return s.SavepointVersion >= checkpoint.InFlightSavepointVersion && release.Revision != "" &&
 		s.Version == release.Version
 }

@@ -3,8 +3,8 @@ package upgrade
 import (
 	"testing"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/record"
 )
 
@@ -32,9 +32,9 @@ func TestOnlyTheVersionOfTheWayBackAllowsInFlightRecords(t *testing.T) {
 }
 
 func TestAFollowerReportsItsOwnSavepointFormat(t *testing.T) {
-	coordinator := admin.Status{Identity: admin.Identity{Version: "v1"}}
-	follower := admin.Status{
-		Identity: admin.Identity{Version: "v2"}, SavepointVersion: checkpoint.InFlightSavepointVersion,
+	coordinator := jobstatus.Status{Identity: jobstatus.Identity{Version: "v1"}}
+	follower := jobstatus.Status{
+		Identity: jobstatus.Identity{Version: "v2"}, SavepointVersion: checkpoint.InFlightSavepointVersion,
 	}
 	s := follower.Within(&coordinator)
 	if !restoresInFlight(checkpoint.Release{Revision: "r", Version: "v2"}, &s) {

@@ -9,9 +9,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
 // This file reads the job's status from its instances, and waits until a roll is complete.
@@ -21,28 +21,28 @@ const pollInterval = 200 * time.Millisecond
 
 // members returns the instances of a job, the coordinator first. It returns none if the instance
 // that reported s does not know which pipeline the job runs.
-func members(s *admin.Status) []admin.Member {
+func members(s *jobstatus.Status) []jobstatus.Member {
 	// Peers is set in a cluster, whose status lists the members. A single instance is its own only
 	// member, but not while it is starting and has no revision yet: s.Members is empty then.
-	if s.Peers != nil || s.State == admin.Starting && s.Revision == "" {
+	if s.Peers != nil || s.State == jobstatus.Starting && s.Revision == "" {
 		return s.Members
 	}
-	return []admin.Member{{Instance: s.Instance, Revision: s.Revision, Version: s.Version}}
+	return []jobstatus.Member{{Instance: s.Instance, Revision: s.Revision, Version: s.Version}}
 }
 
 // status asks all addresses, and returns the answer about the newest attempt. It fails if no address
 // answers.
-func (j *Job) status(ctx context.Context) (*admin.Status, error) {
+func (j *Job) status(ctx context.Context) (*jobstatus.Status, error) {
 	if len(j.Addresses) == 0 {
 		return nil, errors.New("no address of the job is known")
 	}
-	answers, errs := make([]admin.Status, len(j.Addresses)), make([]error, len(j.Addresses))
+	answers, errs := make([]jobstatus.Status, len(j.Addresses)), make([]error, len(j.Addresses))
 	var asking sync.WaitGroup
 	for i, fetch := range j.Addresses {
 		asking.Go(func() { answers[i], errs[i] = fetch(ctx) })
 	}
 	asking.Wait()
-	var best *admin.Status
+	var best *jobstatus.Status
 	for i := range answers {
 		s := &answers[i]
 		if errs[i] == nil && (best == nil || knowsMore(s, best)) {
@@ -57,7 +57,7 @@ func (j *Job) status(ctx context.Context) (*admin.Status, error) {
 
 // knowsMore reports whether a is a more current picture of the job than b. The later attempt wins.
 // Within one attempt, a wins if b knows no members, or if a is from the coordinator.
-func knowsMore(a, b *admin.Status) bool {
+func knowsMore(a, b *jobstatus.Status) bool {
 	if a.Attempt != b.Attempt {
 		return a.Attempt > b.Attempt
 	}
@@ -69,7 +69,7 @@ const coordinatorWait = 30 * time.Second
 
 // running returns the instances of the job, the coordinator first. It waits up to coordinatorWait
 // if the job answers without knowing them, as during an election.
-func (j *Job) running(ctx context.Context) ([]admin.Member, error) {
+func (j *Job) running(ctx context.Context) ([]jobstatus.Member, error) {
 	for began := time.Now(); ; {
 		s, err := j.status(ctx)
 		if err != nil {
@@ -88,8 +88,8 @@ func (j *Job) running(ctx context.Context) ([]admin.Member, error) {
 }
 
 // stateOf says why an instance cannot show a running job.
-func stateOf(s *admin.Status) string {
-	if s.State == admin.Running {
+func stateOf(s *jobstatus.Status) string {
+	if s.State == jobstatus.Running {
 		return fmt.Sprintf("instance %s has no status from a coordinator", s.Instance)
 	}
 	return strings.TrimSuffix(fmt.Sprintf("instance %s is %s: %s", s.Instance, s.State, s.Reason), ": ")
@@ -103,12 +103,12 @@ type goal struct {
 
 // has reports whether the instance m runs g.release. The first published version of Weir reports no
 // version, so an instance that runs it never counts.
-func (g goal) has(m admin.Member) bool {
+func (g goal) has(m jobstatus.Member) bool {
 	return m.Version != "" && g.release.Matches(m.Revision, m.Version)
 }
 
 // missing describes how far the roll is. It returns "" if the roll is complete.
-func (g goal) missing(s *admin.Status) string {
+func (g goal) missing(s *jobstatus.Status) string {
 	all := members(s)
 	if len(all) == 0 {
 		return stateOf(s)
@@ -121,7 +121,7 @@ func (g goal) missing(s *admin.Status) string {
 	}
 	slices.Sort(others)
 	count := fmt.Sprintf("%d of %d instances have %s", len(all)-len(others), max(len(all), g.instances), g.release)
-	unable := slices.IndexFunc(all, func(m admin.Member) bool { return m.Unable && g.has(m) })
+	unable := slices.IndexFunc(all, func(m jobstatus.Member) bool { return m.Unable && g.has(m) })
 	switch c := s.Checkpoints.Committed; {
 	case unable >= 0:
 		return fmt.Sprintf("%s; %s cannot run it: %s", count, all[unable].Instance, all[unable].LeftOut)
@@ -132,7 +132,7 @@ func (g goal) missing(s *admin.Status) string {
 		return fmt.Sprintf("%s; waiting for %s", count, strings.Join(others, ", "))
 	case len(all) < g.instances:
 		return count + "; waiting for the others to connect"
-	case s.State != admin.Running:
+	case s.State != jobstatus.Running:
 		return count + "; " + stateOf(s)
 	// The roll is complete only when the current attempt has committed a checkpoint of its own.
 	case c == nil || c.Restored:

@@ -8,17 +8,17 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
 // clusterOf returns the status of a running job. A member is NAME/REVISION/VERSION.
-func clusterOf(attempt int64, specs ...string) admin.Status {
-	s := admin.Status{State: admin.Running, Attempt: attempt, Peers: &admin.Peers{}}
-	s.Checkpoints.Committed = &admin.Committed{ID: 10 * attempt}
+func clusterOf(attempt int64, specs ...string) jobstatus.Status {
+	s := jobstatus.Status{State: jobstatus.Running, Attempt: attempt, Peers: &jobstatus.Peers{}}
+	s.Checkpoints.Committed = &jobstatus.Committed{ID: 10 * attempt}
 	for _, spec := range specs {
 		parts := strings.Split(spec, "/")
-		s.Members = append(s.Members, admin.Member{Instance: parts[0], Revision: parts[1], Version: parts[2]})
+		s.Members = append(s.Members, jobstatus.Member{Instance: parts[0], Revision: parts[1], Version: parts[2]})
 		s.Revision = s.Members[0].Revision
 	}
 	return s
@@ -28,11 +28,11 @@ func TestWhatARollStillLacks(t *testing.T) {
 	restored := clusterOf(1, "a/new/v2", "b/new/v2")
 	restored.Checkpoints.Committed.Restored = true
 	recovering := clusterOf(1, "a/new/v2", "b/new/v2")
-	recovering.State, recovering.Instance = admin.Recovering, "a"
+	recovering.State, recovering.Instance = jobstatus.Recovering, "a"
 	unable := clusterOf(1, "a/old/v1", "b/new/v2")
 	unable.Members[1].Unable, unable.Members[1].LeftOut = true, "a topic is missing"
 	g := goal{checkpoint.Release{Revision: "new"}, 2}
-	for want, s := range map[string]admin.Status{
+	for want, s := range map[string]jobstatus.Status{
 		"1 of 2 instances have revision new; the job runs revision old; waiting for a": clusterOf(1, "a/old/v1", "b/new/v1"),
 		"2 of 3 instances have revision new; waiting for c": clusterOf(1, "a/new/v1",
 			"b/new/v2", "c/old/v1"),
@@ -50,8 +50,8 @@ func TestWhatARollStillLacks(t *testing.T) {
 }
 
 // replies answers with each status in turn, and then fails.
-func replies(list ...admin.Status) func(context.Context) (admin.Status, error) {
-	return func(context.Context) (s admin.Status, err error) {
+func replies(list ...jobstatus.Status) func(context.Context) (jobstatus.Status, error) {
+	return func(context.Context) (s jobstatus.Status, err error) {
 		if len(list) == 0 {
 			return s, errors.New("connection refused")
 		}
@@ -105,12 +105,12 @@ func TestAnUpgradeThatNeverBeganIsNotResumedForever(t *testing.T) {
 
 func TestAnUpgradeWaitsForViewsAndOnlyWarns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		with := func(state admin.ViewState, loaded float64) admin.Status {
+		with := func(state jobstatus.ViewState, loaded float64) jobstatus.Status {
 			s := clusterOf(1, "a/new/v1")
-			s.Views = []admin.View{{Instance: "a", Name: "v", Declared: true, State: state, Loaded: loaded}}
+			s.Views = []jobstatus.View{{Instance: "a", Name: "v", Declared: true, State: state, Loaded: loaded}}
 			return s
 		}
-		for end, want := range map[admin.ViewState]string{
+		for end, want := range map[jobstatus.ViewState]string{
 			"ready": "instance a has loaded 50% of view v", "loading": "warning: the wait", "failed": "warning: a view",
 		} {
 			j, absent := &Job{}, with("absent", 0)

@@ -1,8 +1,6 @@
 // Package lookup reads keys of checkpoints in place, from the checkpoint store. It never touches
 // the tables of a running job.
 //
-// This package is part of Weir's implementation. Programs that embed Weir use package weir.
-//
 // The state of a subtask consists of Pebble databases, and a list of snapshot files, usually deltas,
 // whose entries override those of the databases. A read tries the snapshot files, newest first, and
 // then the database of the key group. Stored files never change, and consecutive checkpoints share

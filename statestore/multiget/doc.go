@@ -1,8 +1,6 @@
 // Package multiget looks up many keys of a Pebble database together, as MultiGet of RocksDB does.
 // Pebble has no such call.
 //
-// This package is part of Weir's implementation. Programs that embed Weir use package weir.
-//
 // Pebble's iterator visits all levels for each key. It fetches each SSTable's filter from the cache
 // again, reads overwritten versions, and caches every block, so that blocks read once evict the
 // filters. This package visits each SSTable once, newest first, with all keys that are still

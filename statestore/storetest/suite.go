@@ -1,6 +1,4 @@
 // Package storetest is the acceptance suite of statestore: what every back end must do, checked against a map.
-//
-// This package is part of Weir's implementation. Programs that embed Weir use package weir.
 package storetest
 
 import (

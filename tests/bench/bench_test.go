@@ -18,9 +18,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/tests/bench/proc"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/tests/kafkatest"
 )
 
@@ -223,7 +223,7 @@ func read(pid int, address string) (p point, ok bool) {
 		return p, false
 	}
 	defer resp.Body.Close()
-	var s admin.Status
+	var s jobstatus.Status
 	if json.NewDecoder(resp.Body).Decode(&s) != nil {
 		return p, false
 	}

@@ -22,7 +22,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/tests/bench/proc"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/s3test"
@@ -235,7 +235,7 @@ func (j *quietJob) script(shape quietShape) string {
 }
 
 // status waits for a status with a committed checkpoint.
-func (j *quietJob) status() (s admin.Status) {
+func (j *quietJob) status() (s jobstatus.Status) {
 	j.e.Until("a committed checkpoint", func(context.Context) error {
 		response, err := http.Get("http://" + j.http + "/api/v1/job")
 		if err != nil {

@@ -25,6 +25,7 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/ports"
@@ -150,7 +151,7 @@ func (j *readJob) start(r *rig, store string) {
 
 // chooseTarget waits for a checkpoint with all keys, and takes the owners of keys from its manifest in dir.
 func (j *readJob) chooseTarget(e *kafkatest.Endpoint, dir string, keys int) {
-	var status admin.Status
+	var status jobstatus.Status
 	var m *checkpoint.Manifest
 	e.Until("a checkpoint with all keys", func(ctx context.Context) (err error) {
 		status, err = admin.Fetch(ctx, j.client, j.instances[0].address)
@@ -166,7 +167,7 @@ func (j *readJob) chooseTarget(e *kafkatest.Endpoint, dir string, keys int) {
 		}
 		return err
 	})
-	addressOf := func(member admin.Member) string { return j.instances[member.Instance[len("weir-")]-'0'].address }
+	addressOf := func(member jobstatus.Member) string { return j.instances[member.Instance[len("weir-")]-'0'].address }
 	worker := status.Members[1] // the coordinator comes first
 	j.target = addressOf(worker)
 	j.coordinatorPort, _ = strconv.Atoi(strings.TrimPrefix(addressOf(status.Members[0]), "127.0.0.1:"))

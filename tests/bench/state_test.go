@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/tests/kafkatest"
 )
 
@@ -146,7 +146,7 @@ func (j *profileJob) mostHeld() float64 {
 }
 
 // status asks the job; ok is false while it does not answer yet.
-func (j *profileJob) status() (s admin.Status, ok bool) {
+func (j *profileJob) status() (s jobstatus.Status, ok bool) {
 	resp, err := http.Get(fmt.Sprintf("http://127.0.0.1:%d/api/v1/job", j.port))
 	if err != nil {
 		return s, false

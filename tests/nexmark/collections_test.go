@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/guard"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // BenchmarkCollections measures the CPU time per event of the queries with interval joins, distinct
@@ -69,7 +70,7 @@ sinks: {out: {from: [o, auctions], topic: nexmark-results}}
 type stepRunner struct {
 	b         *testing.B
 	plan      *topology.Plan
-	operators []topology.Operator
+	operators []verb.Operator
 	// batches has the batch of each step.
 	batches []record.Batch
 	stores  []*statestore.Store
@@ -98,7 +99,7 @@ func newStepRunner(b *testing.B, g *topology.Graph) *stepRunner {
 		o := statestore.Options{Dir: b.TempDir(), CacheBytes: 1 << 30, Groups: plan.Groups, Operator: step.Name, Run: "bench"}
 		store, err := statestore.Open(b.Context(), o, nil, nil, nil)
 		s.must(err)
-		ctx.State = func(name string) (topology.Table, error) { return store.Table(name) }
+		ctx.State = func(name string) (verb.Table, error) { return store.Table(name) }
 		operator, err := step.New(ctx)
 		s.must(err)
 		s.operators, s.stores = append(s.operators, operator), append(s.stores, store)
@@ -158,7 +159,7 @@ func (s *stepRunner) drain(i int, f func(*record.Batch) (more bool, err error)) 
 }
 
 func (s *stepRunner) advance(i int, watermark int64) {
-	if timed, ok := s.operators[i].(topology.Timed); ok && s.plan.Steps[i].Timed {
+	if timed, ok := s.operators[i].(verb.Timed); ok && s.plan.Steps[i].Timed {
 		s.drain(i, func(b *record.Batch) (bool, error) {
 			p, err := timed.Advance(record.Watermark{Time: watermark}, b)
 			return p.More, err

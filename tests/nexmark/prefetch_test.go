@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/internal/tool/memstate"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // coldTable acts as a table beyond the cache. It counts the lookups of keys that were neither
@@ -140,7 +141,7 @@ func runCold(t *testing.T, pipeline string, bids []record.Record) map[string]*co
 			Groups: plan.Groups, Sources: []string{"bids"}, Owns: func(record.KeyGroup) bool { return true },
 			Now:    func() time.Time { return time.UnixMilli(start).AddDate(0, 0, 1) },
 			Reject: func(_ *record.Record, cause error) error { return cause },
-			State: func(name string) (topology.Table, error) {
+			State: func(name string) (verb.Table, error) {
 				table := &coldTable{Table: memstate.NewTable(), cached: map[memstate.Key]bool{}}
 				tables[s.Name+"/"+name] = table
 				return table, nil
@@ -162,8 +163,8 @@ func runCold(t *testing.T, pipeline string, bids []record.Record) map[string]*co
 	return tables
 }
 
-func advance(t *testing.T, op topology.Operator, watermark int64, b *record.Batch) {
-	for timed, more := op.(topology.Timed); more; {
+func advance(t *testing.T, op verb.Operator, watermark int64, b *record.Batch) {
+	for timed, more := op.(verb.Timed); more; {
 		p, err := timed.Advance(record.Watermark{Time: watermark}, b)
 		must(t, err)
 		more = p.More

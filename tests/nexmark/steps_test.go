@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/tests/guard"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // BenchmarkStatelessSteps measures the CPU time per bid of the steps before a query's first keyed
@@ -38,7 +39,7 @@ func BenchmarkStatelessSteps(b *testing.B) {
 	}
 }
 
-func statelessSteps(b *testing.B, query string) (steps []topology.Operator) {
+func statelessSteps(b *testing.B, query string) (steps []verb.Operator) {
 	c, err := config.Load(config.Options{File: "../../examples/nexmark/" + query + ".yaml"})
 	if err != nil {
 		b.Fatal(err)

@@ -2,8 +2,6 @@
 // min, max, avg, first, last, count_distinct, approx_distinct, percentile, stddev, collect, several
 // at once.
 //
-// This package is part of Weir's implementation. Programs that embed Weir use package weir.
-//
 // Package accumulate computes the functions, and package expiry has the rules of the TTL. The state
 // of a key is one entry, which is updated in place. The values that count_distinct has seen are in a
 // separate table. Null arguments are ignored, as in SQL, and so are tombstones.
@@ -60,7 +58,7 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Table is the keyed state that the operator needs. topology.Table documents the methods.
+// Table is the keyed state that the operator needs. verb.Table documents the methods.
 type Table interface {
 	Upsert(group record.KeyGroup, key []byte, size int) (value []byte, found bool, err error)
 	Get(group record.KeyGroup, key []byte) (value []byte, found bool, err error)
@@ -154,7 +152,7 @@ func (withoutDelete) Delete(record.KeyGroup, []byte) error {
 	return errors.New("the table cannot delete a key; give it the method Delete of verb.Table")
 }
 
-// Operator is the running aggregate of one subtask. It implements topology.Operator.
+// Operator is the running aggregate of one subtask. It implements verb.Operator.
 type Operator struct {
 	*step.Each
 	fold *fold
@@ -192,7 +190,7 @@ func newOperator(f *fold) *Operator {
 	return &Operator{Each: step.NewEach(f.ctx.Validator().Around(apply), f.ctx.Reject), fold: f}
 }
 
-// Process implements topology.Operator.
+// Process implements verb.Operator.
 func (o Operator) Process(b *record.Batch) error {
 	_, err := o.Part(b, math.MaxInt)
 	return err

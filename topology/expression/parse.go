@@ -8,8 +8,7 @@ import (
 )
 
 // Parse returns the tree of the expression source, or nil after a syntax error. It assumes that the
-// records are JSON without declared fields, and checks neither names nor types. It is for Weir's
-// compiler.
+// records are JSON without declared fields, and checks neither names nor types.
 func Parse(source string) scalar.Node {
 	tree, err := parser.Parse(source)
 	if err != nil {

@@ -39,8 +39,7 @@ func hasPipe(source string) bool {
 
 // ParseFormula returns the unchecked tree of a text that may call aggregate functions, with
 // canonical texts in the calls of sql. It returns nil after a syntax error, or if the text has the
-// operator |, with which texts of different meaning can have the same tree. It is for Weir's
-// compiler.
+// operator |, with which texts of different meaning can have the same tree.
 func ParseFormula(source string) scalar.Node {
 	// max(prices) and prices | max() have one tree, but in a formula only the first is an aggregate.
 	if hasPipe(source) {

@@ -28,8 +28,6 @@
 //
 // In expr's language, # is the current element in a predicate, as in any(prices, # > 10).
 //
-// "For Weir's compiler" marks a name that is exported only for Weir's own packages.
-//
 // A patch calls functions whose names begin with $, which an expression cannot call itself. An
 // expression of the form sql("...") is SQL instead, and package sqleval runs it.
 package expression
@@ -74,7 +72,7 @@ func (f *CompileError) Error() string { return f.Message }
 // value. Members of JSON values that any expression of the scope names are found in one pass over
 // the value.
 type Scope struct {
-	// Rates has a counter for each field in UnseenFields. It is for Weir's own packages.
+	// Rates has a counter for each field in UnseenFields.
 	Rates rates.Fields
 
 	shape format.Shape

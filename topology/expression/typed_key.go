@@ -8,8 +8,8 @@ import (
 )
 
 // As returns a program that converts the results of p to a number or a bool. It also parses a
-// string such as "7" or "true", because a record's key holds such values as text. It is for Weir's
-// compiler, which implements key: NAME as TYPE with it.
+// string such as "7" or "true", because a record's key holds such values as text. The compiler
+// implements key: NAME as TYPE with it.
 func (p *Program) As(t row.Type) *Program {
 	typed := *p
 	typed.source, typed.result = p.source+" as "+t.String(), t

@@ -248,8 +248,8 @@ func (s *Scope) unseenMembers() (unseen []UnseenField) {
 	return unseen
 }
 
-// FieldsInSeconds returns the timestamps that have had a number which looks like epoch seconds. It is for
-// Weir's own packages. s may be nil, and any goroutine may call it.
+// FieldsInSeconds returns the timestamps that have had a number which looks like epoch seconds. s may
+// be nil, and any goroutine may call it.
 func (s *Scope) FieldsInSeconds() (paths []string) {
 	if s == nil {
 		return nil

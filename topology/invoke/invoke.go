@@ -1,7 +1,5 @@
 // Package invoke is the contract between Weir and a function that a pipeline runs. Values and state
 // are JSON here. Programs use the typed form, weir.WithFunc.
-//
-// This package is part of Weir's implementation. Programs that embed Weir use package weir.
 package invoke
 
 import (

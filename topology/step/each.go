@@ -63,7 +63,7 @@ func (e *Each) Unwrap() (Func, *Validator) {
 // With returns an operator that applies f, and rejects records as e does.
 func (e *Each) With(f Func) *Each { return NewEach(f, e.reject) }
 
-// Process implements topology.Operator.
+// Process implements verb.Operator.
 func (e *Each) Process(b *record.Batch) error {
 	_, err := e.Part(b, math.MaxInt)
 	return err
@@ -122,7 +122,7 @@ func (e *Each) run(b *record.Batch) (cause error) {
 	return nil
 }
 
-// Barrier implements topology.Operator: nothing is held back.
+// Barrier implements verb.Operator: nothing is held back.
 func (e *Each) Barrier(record.CheckpointID, *record.Batch) (more bool, err error) { return false, nil }
 
 // PanicError is a panic in an operator, reported as an error of the current record.

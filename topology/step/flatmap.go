@@ -59,7 +59,7 @@ func (m *FlatMap) With(shortcut expander) *FlatMap {
 	return other
 }
 
-// Process implements topology.Operator. A record whose list has one bad element is rejected whole.
+// Process implements verb.Operator. A record whose list has one bad element is rejected whole.
 func (m *FlatMap) Process(b *record.Batch) error {
 	_, err := m.ProcessPart(b, math.MaxInt)
 	return err
@@ -160,7 +160,7 @@ func (m *FlatMap) encode(b *record.Batch, raw []byte) (value []byte, err error) 
 	return value, err
 }
 
-// Barrier implements topology.Operator: nothing is held back.
+// Barrier implements verb.Operator: nothing is held back.
 func (m *FlatMap) Barrier(record.CheckpointID, *record.Batch) (more bool, err error) {
 	return false, nil
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // This file prints what an edit of the pipeline does to the stored state. A topology.Change
@@ -111,11 +112,11 @@ func summarize(changes []topology.Change, names *scriptnames.Names) topology.Cha
 	// the query, which says little about the view. The view counts as kept if its steps have
 	// different fates, or if the script still has it although its steps are dropped.
 	if gravest.Stateless && !gravest.Unchanged {
-		remains := gravest.Fate == topology.Dropped && names.Has(names.View(gravest.Operator))
+		remains := gravest.Fate == verb.Dropped && names.Has(names.View(gravest.Operator))
 		if remains || slices.ContainsFunc(changes, func(c topology.Change) bool { return c.Fate != gravest.Fate }) {
-			gravest.Fate = topology.Kept
+			gravest.Fate = verb.Kept
 		}
-		if gravest.Fate == topology.Kept {
+		if gravest.Fate == verb.Kept {
 			gravest.Reason = "its query has changed, which affects none of its state"
 		}
 		return gravest
@@ -146,7 +147,7 @@ func summarize(changes []topology.Change, names *scriptnames.Names) topology.Cha
 // goes must not make the whole view look new or dropped.
 func withinKeptView(changes []topology.Change) []topology.Change {
 	continues := func(c topology.Change) bool {
-		return !c.Stateless && (c.Fate == topology.Kept || c.Fate == topology.Migrated)
+		return !c.Stateless && (c.Fate == verb.Kept || c.Fate == verb.Migrated)
 	}
 	if !slices.ContainsFunc(changes, continues) {
 		return changes
@@ -156,14 +157,14 @@ func withinKeptView(changes []topology.Change) []topology.Change {
 	for i := range changes {
 		c := &changes[i]
 		// Only state that is added or dropped needs other words.
-		if c.Stateless || c.Fate != topology.New && c.Fate != topology.Dropped {
+		if c.Stateless || c.Fate != verb.New && c.Fate != verb.Dropped {
 			continue
 		}
 		if c.Field == "" {
 			c.Reason = fmt.Sprintf("the stored state continues, except that one step is %s (%s)", c.Fate, c.Reason)
 		}
 		if !c.Loses {
-			c.Fate = topology.Migrated
+			c.Fate = verb.Migrated
 		}
 	}
 	return changes
@@ -176,7 +177,7 @@ func withinKeptView(changes []topology.Change) []topology.Change {
 func gravity(c topology.Change) int {
 	levels := []bool{
 		c.Loses, c.Nulls, c.Fate == undecided, c.Fate == topology.Computed,
-		!c.Stateless && c.Fate != topology.Kept, !c.Stateless && !c.Unchanged, !c.Unchanged, true,
+		!c.Stateless && c.Fate != verb.Kept, !c.Stateless && !c.Unchanged, !c.Unchanged, true,
 	}
 	return -slices.Index(levels, true)
 }

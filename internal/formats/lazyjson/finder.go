@@ -51,9 +51,8 @@ func NewFinder(names []string) *Finder {
 	return &Finder{names: names, spans: make([]Span, len(names)), texts: make([][]byte, len(names)), spare: &spare}
 }
 
-// NamesOf returns the names that f looks for. It is a function and not a method, because the public
-// package topology/lazyjson exports Finder with all its methods.
-func NamesOf(f *Finder) []string { return f.names }
+// Names returns the names that f looks for.
+func (f *Finder) Names() []string { return f.names }
 
 // Fields sets out[i] to the text of the member with the i-th name of f, or to nil. Its results and
 // errors are those of the function Fields.

@@ -73,8 +73,7 @@ func (f *Finder) elements(data []byte, at int) int {
 }
 
 // SkipWith returns the end of the valid value that starts at data[at], or -1. f must have no names,
-// and remembers the members of an object. SkipWith is a function and not a method, because the
-// public package topology/lazyjson exports Finder with all its methods.
+// and remembers the members of an object.
 func SkipWith(f *Finder, data []byte, at int) int {
 	if at < len(data) && data[at] == '{' {
 		return f.object(data, at, nil)

@@ -2,8 +2,6 @@
 // the diagnosis, what each operator waits for, and whether the job is ready.
 //
 // The parts of a running job fill in a Status. Package admin serves it and turns it into metrics.
-// That package also exports the types under the same names, so their exported fields and methods
-// are public. What only Weir needs is therefore a function here, and not a method.
 //
 // Each subtask and instance reports its part, and the Add methods sum the parts. Complete then
 // derives the fields that "the server fills in". A status is called completed after that. Copies of

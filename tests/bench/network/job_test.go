@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/tool/instance"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/ports"
@@ -43,7 +44,7 @@ type member struct {
 	process          *instance.Instance
 }
 
-func (m *member) status() (admin.Status, error) {
+func (m *member) status() (jobstatus.Status, error) {
 	return admin.Fetch(context.Background(), &http.Client{Timeout: 10 * time.Second}, "http://"+m.http)
 }
 
@@ -100,7 +101,7 @@ func (j *job) awaitAllWorking() {
 	})
 }
 
-func workers(s admin.Status) (n int) {
+func workers(s jobstatus.Status) (n int) {
 	for _, m := range s.Members {
 		if len(m.Subtasks) > 0 {
 			n++

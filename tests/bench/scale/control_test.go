@@ -7,32 +7,32 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar/assign"
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/topology"
 )
 
 // ownStatus returns those parts of an instance's status that grow with the job.
-func ownStatus(plan *topology.Plan, instance int) *admin.Status {
+func ownStatus(plan *topology.Plan, instance int) *jobstatus.Status {
 	const many = 1_000_000_000
-	s, buffer := &admin.Status{}, admin.Buffer{LimitBytes: 1 << 20}
-	clock := admin.SourceClock{Source: "in"}
+	s, buffer := &jobstatus.Status{}, jobstatus.Buffer{LimitBytes: 1 << 20}
+	clock := jobstatus.SourceClock{Source: "in"}
 	for p, owner := range plan.Sources[0].Owner {
 		if int(owner)/parallelism == instance {
-			s.Sources = append(s.Sources, admin.SourcePartition{
+			s.Sources = append(s.Sources, jobstatus.SourcePartition{
 				Source: "in", Topic: "page-views", Partition: int32(p), Position: many, HighWatermark: many,
 				Records: many, Bytes: many,
 			})
-			clock.Partitions = append(clock.Partitions, admin.PartitionClock{Partition: int32(p)})
+			clock.Partitions = append(clock.Partitions, jobstatus.PartitionClock{Partition: int32(p)})
 		}
 	}
 	s.Clocks = append(s.Clocks, clock)
 	for subtask := instance * parallelism; subtask < (instance+1)*parallelism; subtask++ {
-		s.Subtasks = append(s.Subtasks, admin.Subtask{
+		s.Subtasks = append(s.Subtasks, jobstatus.Subtask{
 			Subtask: subtask, RecordsIn: many, RecordsOut: many, Prefetch: buffer, Produce: buffer,
 		})
-		s.States = append(s.States, admin.OperatorState{
+		s.States = append(s.States, jobstatus.OperatorState{
 			Operator: "counts", Subtask: subtask, Entries: many, Bytes: many, Hits: many,
 		})
 	}
@@ -40,7 +40,7 @@ func ownStatus(plan *topology.Plan, instance int) *admin.Status {
 	for e, edge := range plan.Edges {
 		for i := range plan.Subtasks * plan.Subtasks {
 			if from, to := i/plan.Subtasks, i%plan.Subtasks; mesh.Channel(e, from, to) != nil {
-				s.Channels = append(s.Channels, admin.Channel{Edge: edge.Name, From: from, To: to, Buffer: buffer})
+				s.Channels = append(s.Channels, jobstatus.Channel{Edge: edge.Name, From: from, To: to, Buffer: buffer})
 			}
 		}
 	}
@@ -53,9 +53,9 @@ func TestStatus(t *testing.T) {
 	fmt.Println("| channels | job status, kB | one send, ms of CPU | decode, ms of CPU |\n|---|---|---|---|")
 	for _, form := range []struct {
 		name    string
-		shorten func(*admin.Status)
-	}{{"all", func(*admin.Status) {}}, {"condensed", (*admin.Status).CondenseChannels}} {
-		var all admin.Status
+		shorten func(*jobstatus.Status)
+	}{{"all", func(*jobstatus.Status) {}}, {"condensed", (*jobstatus.Status).CondenseChannels}} {
+		var all jobstatus.Status
 		for i := range instances {
 			own := ownStatus(plan, i)
 			form.shorten(own)
@@ -64,7 +64,7 @@ func TestStatus(t *testing.T) {
 		form.shorten(&all)
 		view := jsonOf(t, all)
 		send := cpuOf(3, func() { jsonOf(t, control.Message{View: view}) })
-		decode := cpuOf(3, func() { must(t, json.Unmarshal(view, new(admin.Status))) })
+		decode := cpuOf(3, func() { must(t, json.Unmarshal(view, new(jobstatus.Status))) })
 		fmt.Printf("| %s | %d | %.1f | %.1f |\n", form.name, len(view)/1000, ms(send), ms(decode))
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // Load returns the configuration of a job with the given sources, operators and sinks, as YAML.
@@ -116,7 +117,7 @@ func openState(tb testing.TB, o Options, step int) (task.State, error) {
 	return state{store}, nil
 }
 
-func (s state) Table(name string) (topology.Table, error)  { return s.Store.Table(name) }
+func (s state) Table(name string) (verb.Table, error)      { return s.Store.Table(name) }
 func (s state) Freeze(n record.CheckpointID) task.Snapshot { return snapshot{s.Store.Freeze(n)} }
 
 // snapshot implements task.Snapshot.

@@ -24,7 +24,7 @@ const module = "github.com/weirstream/weir/"
 var direction = map[string][]string{
 	"record": {},
 	"topology": {
-		"record", "internal/testhook/planted", "internal/formats/schema", "internal/remote/service",
+		"record", "sql", "internal/testhook/planted", "internal/formats/schema", "internal/remote/service",
 		"internal/remote/postgres", "internal/remote/files", "internal/remote/custom", "internal/remote/destination",
 		"internal/remote/fill", "internal/report/failing", "internal/contracts/viewdef", "internal/contracts/deletion",
 		"internal/remote/mysql", "internal/remote/dblookup", "internal/remote/iceberg", "internal/contracts/traced",
@@ -46,8 +46,10 @@ var direction = map[string][]string{
 		"internal/report/failing", "internal/contracts/deletion",
 	},
 	"raftcoord": {"record", "barrier", "internal/remote/peer", "internal/broker/rendezvous"},
-	"config":    {"record", "topology", "internal/formats/schema", "internal/remote/store/cloud"},
+	"config":    {"record", "topology", "sql", "internal/formats/schema", "internal/remote/store/cloud"},
 	"admin":     {},
+	"observe":   {"task", "topology"},
+	"sql":       {"internal/formats/schema"},
 	"sdk":       {},
 	"sidecar":   {everything},
 	".": {
@@ -59,7 +61,7 @@ var direction = map[string][]string{
 	"tests":    {everything},
 }
 
-// leaves says the same of the packages under internal. One that is not listed imports nothing of
+// leaves says the same of the packages under internal and app. One that is not listed imports nothing of
 // the project and may be imported by all; one that is listed may be imported only by those who name
 // it in direction, or by those with everything.
 var leaves = map[string][]string{
@@ -78,7 +80,6 @@ var leaves = map[string][]string{
 	"internal/formats/inherited":  {"record"},
 	"internal/report/damage":      {"record"},
 	"internal/report/failing":     {"record"},
-	"observe":                     {"task", "topology"},
 	"internal/tool/verify":        {},
 	"internal/tool/embedded":      {"internal/formats/schema"},
 	"internal/tool/instance":      {},
@@ -216,6 +217,7 @@ func TestViolationsAreNamed(t *testing.T) {
 		"task/t.go":                source("task", module+"internal/tool/verify"),
 		"internal/words/w.go":      source("words", module+"record"),
 		"admin/a.go":               source("admin", module+"tests/kafkatest"),
+		"internal/words/up.go":     source("words", module+"sql/syntax"),
 		"pipelines/p.go":           source("pipelines", module+"record"),
 		"sidecar/coordinator/s.go": source("coordinator", module+"task", "github.com/twmb/franz-go/pkg/kfake"),
 	}
@@ -225,6 +227,7 @@ func TestViolationsAreNamed(t *testing.T) {
 	}
 	want := []string{
 		"admin/a.go: admin may not import tests/kafkatest",
+		"internal/words/up.go: internal/words may not import sql/syntax",
 		"internal/words/w.go: internal/words may not import record",
 		"pipelines/p.go: package pipelines has no rule: add it to direction",
 		"record/up.go: record may not import barrier",
@@ -307,7 +310,7 @@ func check(pkg, imported string) string {
 func checkOurs(pkg, imported string) string {
 	owner := unit(pkg)
 	may, known := direction[owner]
-	if strings.HasPrefix(owner, "internal/") {
+	if strings.Contains(owner, "/") {
 		may, known = leaves[owner], true
 	}
 	_, reserved := leaves[unit(imported)]
@@ -319,20 +322,20 @@ func checkOurs(pkg, imported string) string {
 	case unit(imported) == owner, slices.Contains(may, everything), slices.Contains(may, unit(imported)),
 		slices.Contains(may, imported):
 		return ""
-	case strings.HasPrefix(imported, "internal/") && !reserved:
+	case within(imported, "sql") && within(pkg, app):
+		return ""
+	case strings.Contains(unit(imported), "/") && !reserved:
 		return ""
 	}
 	return pkg + " may not import " + imported
 }
 
-// unit is the part of the project that a package belongs to: its first directory,
-// or a directory in one of the groups under internal.
+// unit is the part of the project that a package belongs to: its first directory, a directory
+// in app, or a directory in one of the groups under internal.
 func unit(pkg string) string {
 	parts := strings.Split(pkg, "/")
-	if parts[0] != "internal" {
-		return parts[0]
-	}
-	return path.Join(parts[:min(3, len(parts))]...)
+	depth := map[string]int{app: 2, "internal": 3}[parts[0]]
+	return path.Join(parts[:min(max(depth, 1), len(parts))]...)
 }
 
 // within says whether pkg is parent or lies below it; a major version is below, raft-wal is not below raft.

@@ -15,8 +15,8 @@ var layers = map[string][]string{
 	"topology/internal/": {"eval", "runtime", "connect", "destinations", "verbs", "compile"},
 	"sidecar/internal/":  {"instance", "topics", "monitor", "deliver", "state", "views", "run"},
 	"sql/": {
-		"types", "syntax", "connector", "function", "expr", "bind", "eventtime", "tabledef", "relation", "analysis",
-		"check", "lower", "outline",
+		"syntax", "connector", "function", "expr", "bind", "eventtime", "tabledef", "sqlcolumns", "relation",
+		"analysis", "check", "lower", "outline",
 	},
 }
 

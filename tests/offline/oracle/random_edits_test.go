@@ -12,6 +12,7 @@ import (
 
 	"github.com/weirstream/weir/app/offline"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // Each edit is refused beforehand, or gives the results that its plan announces. Without a flag, no
@@ -153,7 +154,7 @@ func (e *randomEdit) check(t *testing.T) bool {
 				mixesVersions(job.Options().Graph, o.Graph, c.Operator) {
 				continue
 			}
-			refused = refused || c.Loses && (c.Field != "w" || c.Fate != topology.Dropped)
+			refused = refused || c.Loses && (c.Field != "w" || c.Fate != verb.Dropped)
 			refused = refused || c.Fate == topology.Computed // see TestRandomEditsOfTableReaders
 			o.DropState, o.AcceptNulls, warns = o.DropState || c.Loses, o.AcceptNulls || c.Nulls, warns || c.Warning
 		}

@@ -17,7 +17,7 @@ import (
 const windowBenchGroups = 128
 
 // windowBenchOperator returns a count with the given keys, on a real state store.
-func windowBenchOperator(b *testing.B, keys string) (topology.Operator, *statestore.Store) {
+func windowBenchOperator(b *testing.B, keys string) (verb.Operator, *statestore.Store) {
 	source := ", time: {disorder: 0s}, on_late: drop"
 	if keys == "" {
 		source = ""
@@ -41,7 +41,7 @@ sinks:
 		topology.OperatorContext{
 			Groups: windowBenchGroups, Owns: func(record.KeyGroup) bool { return true }, Now: time.Now, Reject: refuse,
 			Late: refuse, Sources: []string{"a"},
-			State: func(name string) (topology.Table, error) { return store.Table(name) },
+			State: func(name string) (verb.Table, error) { return store.Table(name) },
 		})
 	must(b, err)
 	return operator, store
@@ -72,7 +72,7 @@ func windowBench(b *testing.B, window string, keys, perSecond int) {
 		key := fmt.Append(nil, "user-", random.IntN(keys))
 		input[i] = record.Record{Key: key, Value: key, Group: record.GroupOf(key, windowBenchGroups)}
 	}
-	timed, _ := operator.(topology.Timed)
+	timed, _ := operator.(verb.Timed)
 	var batch record.Batch
 	b.ReportAllocs()
 	b.ResetTimer()
@@ -99,7 +99,7 @@ func windowBench(b *testing.B, window string, keys, perSecond int) {
 	}
 }
 
-func windowBenchCheckpoint(b *testing.B, operator topology.Operator, store *statestore.Store, n record.CheckpointID) {
+func windowBenchCheckpoint(b *testing.B, operator verb.Operator, store *statestore.Store, n record.CheckpointID) {
 	_, err := operator.Barrier(n, new(record.Batch))
 	must(b, err)
 	_, err = store.Freeze(n).Persist(b.Context(), nil)

@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/tests/guard"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // The purchase has 15 fields and 414 bytes as JSON.
@@ -32,7 +33,7 @@ func projection(r *rig, source, columns string, value []byte) func() {
 		"operators: {m: {from: in, map: {%s}}}\nsinks: {out: {from: m, topic: out}}",
 		source, columns)), topology.Partitions{"in": 1, "out": 1}, 1)
 	must(r.t, err)
-	woken, steps := make(chan struct{}, 1), []topology.Operator{}
+	woken, steps := make(chan struct{}, 1), []verb.Operator{}
 	for _, st := range plan.Steps {
 		op, err := st.New(topology.OperatorContext{
 			Groups: plan.Groups, Reject: func(_ *record.Record, cause error) error { return cause },

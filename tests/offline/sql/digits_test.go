@@ -224,11 +224,11 @@ func TestASubjectKeepsItsUnit(t *testing.T) {
 	}
 }
 
-func TestAChangedGraphDoesNotGainDigitsInSilence(t *testing.T) {
+func TestAGraphWithoutItsFormInMillisDoesNotGainDigitsInSilence(t *testing.T) {
 	g, ofRelease := load(t, "job.sql", digitScript("TIMESTAMP")).Graph, []byte("{}")
 	must(t, topology.CheckDigits(topology.GraphFor(g, ofRelease), ofRelease))
 
-	g.Sinks[0].Topic = "other"
+	g.InMillis = nil // as if that form had not compiled
 	must(t, topology.CheckDigits(topology.GraphFor(g, nil), nil))
 	if topology.CheckDigits(topology.GraphFor(g, ofRelease), ofRelease) == nil {
 		t.Error("the job continues with other keys")

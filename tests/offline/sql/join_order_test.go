@@ -140,17 +140,6 @@ func TestJoinOrderOfExplainIsThatOfTheJob(t *testing.T) {
 	}
 }
 
-func TestJoinOrderKeepsTheChangesOfAProgram(t *testing.T) {
-	graph := load(t, "job.sql", pairScript(unluckyOrder)).Graph
-	graph.Sinks[0].Topic = "elsewhere"
-
-	job := startRuleGraph(t, offline.Options{Graph: graph})
-	job.pairRounds(1, 0, 6)
-	if len(job.Output("elsewhere")) == 0 {
-		t.Error("the topic that the program has set is empty")
-	}
-}
-
 func TestJoinOrderContinuesOnceTheTableIsMoved(t *testing.T) {
 	added := "CREATE TABLE o (p INT, q INT, n INT, PRIMARY KEY (p, q, n) NOT ENFORCED) " + upserts + "'o');" +
 		"INSERT INTO o SELECT x.id, y.id, w.id FROM u x, u y, u w WHERE x.id = w.n AND y.id = w.m"

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // handWritten returns a pipeline file whose sink reads the operator out.
@@ -33,7 +34,7 @@ func outcome(t *testing.T, before, now string) string {
 		return "loses"
 	case slices.ContainsFunc(changes, func(c topology.Change) bool { return c.Warning }):
 		return "warns"
-	case slices.ContainsFunc(changes, func(c topology.Change) bool { return c.Fate != topology.Kept }):
+	case slices.ContainsFunc(changes, func(c topology.Change) bool { return c.Fate != verb.Kept }):
 		return "changes"
 	}
 	return "keeps"

@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // regroupedRow begins the description of the only step of these scripts that may write JSON. It follows the
@@ -38,7 +39,7 @@ func TestRandomPlansPassTypedRows(t *testing.T) {
 	}
 }
 
-func operatorOf(t *testing.T, build func(topology.OperatorContext) (topology.Operator, error)) topology.Operator {
+func operatorOf(t *testing.T, build func(topology.OperatorContext) (verb.Operator, error)) verb.Operator {
 	op, err := build(topology.OperatorContext{})
 	must(t, err)
 	return op
@@ -47,7 +48,7 @@ func operatorOf(t *testing.T, build func(topology.OperatorContext) (topology.Ope
 // expectFusedReaders requires that a run takes the filters behind an operator, and the first map behind
 // those. It returns their number.
 func expectFusedReaders(t *testing.T, g *topology.Graph, name string, started any) (fused int) {
-	run, ok := started.(interface{ Add(topology.Operator) bool })
+	run, ok := started.(interface{ Add(verb.Operator) bool })
 	if !ok {
 		t.Fatalf("%s starts no run", name)
 	}

@@ -20,7 +20,7 @@ import (
 	"text/template"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/internal/tool/instance"
 	"github.com/weirstream/weir/internal/tool/verify"
@@ -393,7 +393,7 @@ func (b *bed) judge() {
 		b.t.Errorf("after these faults: %v", err)
 	}
 	if len(b.members) > 1 {
-		b.with(admin.RoleCoordinator) // one that is asked to stop before it has begun ends at once, with status 4
+		b.with(jobstatus.RoleCoordinator) // one that is asked to stop before it has begun ends at once, with status 4
 	}
 	for _, m := range b.members {
 		if err := m.Stop(recovery); err != nil { // which includes any exit status but 0

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/internal/tool/instance"
 	"github.com/weirstream/weir/tests/kafkatest"
@@ -109,7 +109,7 @@ func (j *chainJob) request(method, url string, timeout time.Duration, reply any)
 }
 
 // committedAfter returns the status of the first instance once it has committed after a time.
-func (j *chainJob) committedAfter(after time.Time) (s admin.Status) {
+func (j *chainJob) committedAfter(after time.Time) (s jobstatus.Status) {
 	j.t.Helper()
 	j.until("a commit", func() error {
 		err := j.request(http.MethodGet, j.addresses[0]+"/api/v1/job", recovery, &s)

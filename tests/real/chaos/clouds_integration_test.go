@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/remote/store/cloudstore"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/cloudtest"
 )
@@ -56,7 +56,7 @@ func TestCheckpointsAndFilesOnEachCloud(t *testing.T) {
 
 // disturbCloud begins each fault while the sink is writing files. bucket has no faults.
 func (b *bed) disturbCloud(bucket *cloudstore.Bucket) {
-	for _, role := range []admin.Role{admin.RoleWorker, admin.RoleCoordinator} {
+	for _, role := range []jobstatus.Role{jobstatus.RoleWorker, jobstatus.RoleCoordinator} {
 		b.awaitRolls(bucket)
 		m := b.with(role)
 		b.must(m.Kill())
@@ -68,7 +68,7 @@ func (b *bed) disturbCloud(bucket *cloudstore.Bucket) {
 	}
 
 	b.awaitRolls(bucket)
-	zombie := b.with(admin.RoleCoordinator)
+	zombie := b.with(jobstatus.RoleCoordinator)
 	b.must(zombie.Signal(syscall.SIGSTOP))
 	b.faults.add("coordinator paused", b.awaitCommit("the pause"))
 	b.awaitRolls(bucket) // the others have taken the numbers of the zombie's next commits

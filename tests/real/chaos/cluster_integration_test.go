@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/internal/tool/instance"
 	"github.com/weirstream/weir/tests/ports"
@@ -34,7 +34,7 @@ func several(t *testing.T, n int) func(*pipeline) {
 }
 
 // status asks an instance for its picture of the job.
-func (m *member) status(ctx context.Context) (s admin.Status, err error) {
+func (m *member) status(ctx context.Context) (s jobstatus.Status, err error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+m.http+"/api/v1/job", nil)
@@ -51,18 +51,18 @@ func (m *member) status(ctx context.Context) (s admin.Status, err error) {
 
 // with waits until the instances have all taken their places, with a vote and a share of the work,
 // and returns one that has a role.
-func (b *bed) with(role admin.Role) *member {
+func (b *bed) with(role jobstatus.Role) *member {
 	b.t.Helper()
-	return b.find(role, func(s admin.Status) bool { return s.Peers == nil || s.Peers.Lacks == "" })
+	return b.find(role, func(s jobstatus.Status) bool { return s.Peers == nil || s.Peers.Lacks == "" })
 }
 
 // early is with for a fault that may come as soon as all see each other.
-func (b *bed) early(role admin.Role) *member {
+func (b *bed) early(role jobstatus.Role) *member {
 	b.t.Helper()
-	return b.find(role, func(admin.Status) bool { return true })
+	return b.find(role, func(jobstatus.Status) bool { return true })
 }
 
-func (b *bed) find(role admin.Role, ready func(admin.Status) bool) (found *member) {
+func (b *bed) find(role jobstatus.Role, ready func(jobstatus.Status) bool) (found *member) {
 	b.t.Helper()
 	b.kafka.Until("all instances at work, one as "+string(role), func(ctx context.Context) error {
 		var of []*member
@@ -71,7 +71,7 @@ func (b *bed) find(role admin.Role, ready func(admin.Status) bool) (found *membe
 			if err != nil {
 				return err
 			}
-			if s.State != admin.Running || len(s.Members) != len(b.members) || !ready(s) {
+			if s.State != jobstatus.Running || len(s.Members) != len(b.members) || !ready(s) {
 				return fmt.Errorf("%s is %s (%s) and sees %d instances: %+v", m.id, s.State, s.Reason, len(s.Members), s.Peers)
 			}
 			for _, seen := range s.Members {
@@ -132,8 +132,8 @@ func (b *bed) pause(m *member, d time.Duration) {
 // short form adds two, and leaves the others to TestAtRandom.
 func memberFaults() []fault {
 	all := []fault{
-		{"coordinator killed", 4, func(b *bed) { b.restart(b.early(admin.RoleCoordinator)) }},
-		{"worker killed", 4, func(b *bed) { b.restart(b.early(admin.RoleWorker)) }},
+		{"coordinator killed", 4, func(b *bed) { b.restart(b.early(jobstatus.RoleCoordinator)) }},
+		{"worker killed", 4, func(b *bed) { b.restart(b.early(jobstatus.RoleWorker)) }},
 		{"instance killed, another while that is noticed", 2, func(b *bed) {
 			m := b.anyMember()
 			b.must(m.Kill())
@@ -149,16 +149,16 @@ func memberFaults() []fault {
 		}},
 		{
 			"coordinator paused", 2, func(b *bed) {
-				b.pause(b.early(admin.RoleCoordinator), b.between(100*time.Millisecond, 6*time.Second))
+				b.pause(b.early(jobstatus.RoleCoordinator), b.between(100*time.Millisecond, 6*time.Second))
 			},
 		},
 		{
 			"worker paused", 2, func(b *bed) {
-				b.pause(b.early(admin.RoleWorker), b.between(100*time.Millisecond, 6*time.Second))
+				b.pause(b.early(jobstatus.RoleWorker), b.between(100*time.Millisecond, 6*time.Second))
 			},
 		},
 		{"instance restarted in order", 3, func(b *bed) {
-			m := b.with([]admin.Role{admin.RoleCoordinator, admin.RoleWorker}[b.random.IntN(2)])
+			m := b.with([]jobstatus.Role{jobstatus.RoleCoordinator, jobstatus.RoleWorker}[b.random.IntN(2)])
 			b.must(m.Stop(recovery))
 			b.must(m.Start())
 		}},

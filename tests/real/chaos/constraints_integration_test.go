@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/contracts/deletion"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/tests/kafkatest"
@@ -171,7 +171,7 @@ func (s *staffCopy) checkLastingConflict() {
 	send := func(table, key, value string) {
 		s.produce(table+"_in", kafkatest.Record{Key: []byte(key), Value: []byte(value)})
 	}
-	awaitVerdict := func(what string, isWanted func(*admin.Verdict) bool) {
+	awaitVerdict := func(what string, isWanted func(*jobstatus.Verdict) bool) {
 		s.until(what, func() error {
 			status, err := (&member{http: s.addresses[0]}).status(context.Background())
 			if err == nil && (status.Verdict == nil || !isWanted(status.Verdict)) {
@@ -182,13 +182,15 @@ func (s *staffCopy) checkLastingConflict() {
 	}
 
 	send(staff.Ordered.Users(), "early", `{"id":"early","mail":"early","team":"late"}`)
-	awaitVerdict("the conflict in the verdict", func(v *admin.Verdict) bool {
-		return v.Kind == admin.VerdictSinkBlocked && strings.Contains(v.Findings[0].Text, `key "early"`) &&
+	awaitVerdict("the conflict in the verdict", func(v *jobstatus.Verdict) bool {
+		return v.Kind == jobstatus.VerdictSinkBlocked && strings.Contains(v.Findings[0].Text, `key "early"`) &&
 			strings.Contains(v.Findings[0].Text, staff.Ordered.Users()+"_")
 	})
 	send(staff.Ordered.Teams(), "late", `{"id":"late"}`)
 	s.db.Await("SELECT team FROM "+staff.Ordered.Users()+" WHERE id = 'early'", "late")
-	awaitVerdict("the end of the conflict", func(v *admin.Verdict) bool { return v.Kind != admin.VerdictSinkBlocked })
+	awaitVerdict("the end of the conflict", func(v *jobstatus.Verdict) bool {
+		return v.Kind != jobstatus.VerdictSinkBlocked
+	})
 }
 
 // TestConflictsCostNothing locks the table of the parents, as a slow CREATE INDEX does, for longer than a
@@ -215,7 +217,7 @@ func TestConflictsCostNothing(t *testing.T) {
 	send := func(table, id, fields string) {
 		s.produce(table+"_in", kafkatest.Record{Key: []byte(id), Value: fmt.Appendf(nil, `{"id":%q,%s}`, id, fields)})
 	}
-	awaitStatus := func(what string, isWanted func(admin.Status) bool) {
+	awaitStatus := func(what string, isWanted func(jobstatus.Status) bool) {
 		s.until(what, func() error {
 			status, err := (&member{http: s.addresses[0]}).status(context.Background())
 			if err == nil && (status.Verdict == nil || !isWanted(status)) {
@@ -224,9 +226,9 @@ func TestConflictsCostNothing(t *testing.T) {
 			return err
 		})
 	}
-	verdictHas := func(text string) func(admin.Status) bool {
-		return func(status admin.Status) bool {
-			return status.Verdict.Kind == admin.VerdictSinkBlocked && strings.Contains(status.Verdict.Findings[0].Text, text)
+	verdictHas := func(text string) func(jobstatus.Status) bool {
+		return func(status jobstatus.Status) bool {
+			return status.Verdict.Kind == jobstatus.VerdictSinkBlocked && strings.Contains(status.Verdict.Findings[0].Text, text)
 		}
 	}
 
@@ -243,8 +245,8 @@ func TestConflictsCostNothing(t *testing.T) {
 	send("ranks", "b", `"n":1`)
 
 	db.Await("SELECT count(*) FROM weir_offsets WHERE table_name = 'users' AND topic LIKE '%/%'", "21")
-	lasting := func(d admin.Delivery) bool { return d.Sink == "users" && d.Error != "" }
-	awaitStatus("a lasting conflict of a user", func(status admin.Status) bool {
+	lasting := func(d jobstatus.Delivery) bool { return d.Sink == "users" && d.Error != "" }
+	awaitStatus("a lasting conflict of a user", func(status jobstatus.Status) bool {
 		return slices.ContainsFunc(status.Deliveries, lasting)
 	})
 	s.must(index.Exec(t.Context(), "COMMIT").Close())
@@ -254,5 +256,5 @@ func TestConflictsCostNothing(t *testing.T) {
 	awaitStatus("the remedy", verdictHas("make the constraint DEFERRABLE"))
 	db.Query("ALTER TABLE ranks DROP CONSTRAINT one_n, ADD UNIQUE (n) DEFERRABLE")
 	db.Await("SELECT id, n, own FROM ranks ORDER BY id", "a|2|7", "b|1|7")
-	awaitStatus("the end of the conflict", func(status admin.Status) bool { return !verdictHas("")(status) })
+	awaitStatus("the end of the conflict", func(status jobstatus.Status) bool { return !verdictHas("")(status) })
 }

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/tests/delivertest"
 )
 
@@ -28,7 +28,7 @@ func TestDeliverSurvivesKills(t *testing.T) {
 	})
 	b := newBed(t, 1, several(t, 3), func(p *pipeline) { p.Deliver, p.Light, p.Interval = service.URL, true, time.Second })
 	topic := b.Topics.ByUser
-	for _, role := range []admin.Role{admin.RoleWorker, admin.RoleCoordinator} {
+	for _, role := range []jobstatus.Role{jobstatus.RoleWorker, jobstatus.RoleCoordinator} {
 		victim := b.early(role)
 		b.awaitDeliveries(victim)
 		b.awaitCommit("all instances are at work")
@@ -59,7 +59,7 @@ func (b *bed) awaitDeliveries(m *member) {
 	b.kafka.Until("deliveries in all partitions", func(ctx context.Context) error {
 		s, err := m.status(ctx)
 		if err == nil && (len(s.Deliveries) != partitions ||
-			slices.ContainsFunc(s.Deliveries, func(d admin.Delivery) bool { return d.Records == 0 })) {
+			slices.ContainsFunc(s.Deliveries, func(d jobstatus.Delivery) bool { return d.Records == 0 })) {
 			err = fmt.Errorf("%s shows %+v", m.id, s.Deliveries)
 		}
 		return err

@@ -15,7 +15,7 @@ import (
 	"text/template"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/internal/tool/instance"
 	"github.com/weirstream/weir/tests/ports"
@@ -37,11 +37,11 @@ type enrichJob struct {
 func TestAFunctionAndALookupThroughOutages(t *testing.T) {
 	testrun.OnlyLong(t, "TestOrderAndEventTimeSurviveOutagesAndCrashes")
 	e := startEnrichJob(t)
-	e.replace(e.with(admin.RoleCoordinator))
+	e.replace(e.with(jobstatus.RoleCoordinator))
 	e.awaitResults()
 
-	e.outage(admin.RoleWorker, e.killPython, e.startPython)
-	e.outage(admin.RoleCoordinator, e.db.Crash, e.db.Recover)
+	e.outage(jobstatus.RoleWorker, e.killPython, e.startPython)
+	e.outage(jobstatus.RoleCoordinator, e.db.Crash, e.db.Recover)
 
 	e.endInput()
 	fees, revenue := e.enriched()
@@ -82,7 +82,7 @@ func (e *enrichJob) startPython() { e.must(e.python.Start()) }
 func (e *enrichJob) killPython() { e.must(e.python.Kill()) }
 
 // outage replaces a pod while a server is down. The job runs into the outage before and after that.
-func (e *enrichJob) outage(victim admin.Role, begin, end func()) {
+func (e *enrichJob) outage(victim jobstatus.Role, begin, end func()) {
 	pod := e.with(victim)
 	begin()
 	e.wait(3 * time.Second)

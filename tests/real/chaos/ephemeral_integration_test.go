@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/ports"
 )
@@ -57,7 +58,7 @@ func newDeploymentOf(t *testing.T, pods int, set ...func(*pipeline)) (d *deploym
 	d.file = d.writePipeline()
 	d.startFeed(seed)
 	d.add(pods)
-	d.with(admin.RoleCoordinator)
+	d.with(jobstatus.RoleCoordinator)
 	d.awaitCommit("start")
 	return d, func() {
 		d.judge()
@@ -71,13 +72,13 @@ func TestDeployment(t *testing.T) {
 	d, finish := newDeployment(t)
 	d.roll("roll: start, wait until ready, terminate", func() {
 		d.add(1)
-		d.with(admin.RoleCoordinator)
+		d.with(jobstatus.RoleCoordinator)
 		d.terminate(d.members[0])
 	})
 	d.roll("roll: terminate, start", func() {
 		d.terminate(d.members[0])
 		d.add(1)
-		d.with(admin.RoleCoordinator)
+		d.with(jobstatus.RoleCoordinator)
 	})
 	d.roll("roll of sidecars: start, wait for HTTP only, terminate", func() {
 		d.awaitHTTP(d.add(1)[0])
@@ -85,7 +86,7 @@ func TestDeployment(t *testing.T) {
 	})
 	d.phase("scale from 3 to 5", rollGapLimit, func() { d.add(2) })
 	d.phase("scale from 5 to 2, without the coordinator", rollGapLimit, func() {
-		coordinator := d.with(admin.RoleCoordinator)
+		coordinator := d.with(jobstatus.RoleCoordinator)
 		d.terminate(append(d.except(coordinator)[:2], coordinator)...)
 	})
 	d.phase("all killed and replaced", 2*recovery, func() {
@@ -117,7 +118,7 @@ func TestDeploymentFaults(t *testing.T) {
 	t.Parallel()
 	d, finish := newDeployment(t)
 	d.phase("coordinator paused until it is removed", rollGapLimit, func() {
-		paused := d.with(admin.RoleCoordinator)
+		paused := d.with(jobstatus.RoleCoordinator)
 		d.signalPods(syscall.SIGSTOP, paused)
 		d.awaitServers(d.except(paused)[0], 2)
 		d.signalPods(syscall.SIGCONT, paused)
@@ -131,7 +132,7 @@ func TestDeploymentFaults(t *testing.T) {
 		d.signalPods(syscall.SIGSTOP, paused...)
 		d.members = nil
 		d.add(2)
-		d.with(admin.RoleCoordinator)
+		d.with(jobstatus.RoleCoordinator)
 		d.signalPods(syscall.SIGCONT, paused...)
 		d.members = append(d.members, paused...)
 	})
@@ -251,11 +252,11 @@ func (d *deployment) phase(name string, limit time.Duration, change func()) {
 	d.t.Helper()
 	began := time.Now()
 	change()
-	allWork := func(s admin.Status) bool {
+	allWork := func(s jobstatus.Status) bool {
 		return s.Peers != nil && s.Peers.Lacks == "" &&
-			!slices.ContainsFunc(s.Members, func(m admin.Member) bool { return m.Role == admin.RoleSpare })
+			!slices.ContainsFunc(s.Members, func(m jobstatus.Member) bool { return m.Role == jobstatus.RoleSpare })
 	}
-	d.awaitServers(d.find(admin.RoleCoordinator, allWork), len(d.members))
+	d.awaitServers(d.find(jobstatus.RoleCoordinator, allWork), len(d.members))
 	d.awaitCommit(name)
 	d.phases = append(d.phases, phase{name, began, time.Now(), limit})
 }

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/kafkatest"
 )
@@ -92,7 +92,7 @@ func clustered(t *testing.T) (*bed, *ledger) {
 // strike does something to an instance and returns how long there was no commit.
 func (b *bed) strike(l *ledger, m *member, what func()) time.Duration {
 	b.t.Helper()
-	var before admin.Status
+	var before jobstatus.Status
 	b.kafka.Until("the status of "+m.id, func(ctx context.Context) (err error) {
 		before, err = m.status(ctx)
 		return err
@@ -107,9 +107,9 @@ func TestFailover(t *testing.T) {
 	testrun.OnlyLong(t, "TestClusterAtRandom")
 	t.Parallel()
 	b, l := clustered(t)
-	took := map[admin.Role][]time.Duration{}
+	took := map[jobstatus.Role][]time.Duration{}
 	for i := range testrun.Number(t, "KILLS", 4) {
-		role := []admin.Role{admin.RoleCoordinator, admin.RoleWorker}[i%2]
+		role := []jobstatus.Role{jobstatus.RoleCoordinator, jobstatus.RoleWorker}[i%2]
 		m := b.with(role)
 		b.wait(b.between(0, time.Second)) // anywhere between two barriers
 		d := b.strike(l, m, func() { b.must(m.Kill()) })
@@ -145,7 +145,7 @@ func (b *bed) show(lost *member) {
 func TestFault15ACoordinatorIsPaused(t *testing.T) {
 	t.Parallel()
 	b, l := clustered(t)
-	m := b.with(admin.RoleCoordinator)
+	m := b.with(jobstatus.RoleCoordinator)
 	var next string
 	var elected time.Duration
 	d := b.strike(l, m, func() {
@@ -159,7 +159,7 @@ func TestFault15ACoordinatorIsPaused(t *testing.T) {
 		d.Round(time.Millisecond))
 	b.wait(time.Duration(testrun.Number(t, "PAUSE", 5)) * time.Second)
 	b.must(m.Signal(syscall.SIGCONT))
-	b.with(admin.RoleCoordinator) // all three are in the job again
+	b.with(jobstatus.RoleCoordinator) // all three are in the job again
 	b.judge()
 }
 
@@ -176,7 +176,7 @@ func (b *bed) successor(m *member) (id string) {
 				return err
 			}
 			for _, seen := range s.Members {
-				if seen.Instance != m.id && seen.Role == admin.RoleCoordinator {
+				if seen.Instance != m.id && seen.Role == jobstatus.RoleCoordinator {
 					id = seen.Instance
 					return nil
 				}
@@ -194,7 +194,7 @@ func TestRollingRestart(t *testing.T) {
 	t.Parallel()
 	b, l := clustered(t)
 	began := time.Now()
-	for _, role := range []admin.Role{admin.RoleWorker, admin.RoleWorker, admin.RoleCoordinator} {
+	for _, role := range []jobstatus.Role{jobstatus.RoleWorker, jobstatus.RoleWorker, jobstatus.RoleCoordinator} {
 		m := b.with(role)
 		at := time.Now()
 		b.must(m.Stop(recovery))

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/failpoint"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/ports"
@@ -78,7 +78,7 @@ func (b *bed) firstDeath(p failpoint.Point) (dead *member) {
 func TestFault23TheQuorumIsLostAndBack(t *testing.T) {
 	b := newBed(t, testrun.Number(t, "SEED", 1), several(t, 3))
 	for range testrun.Number(t, "ROUNDS", 1) {
-		left := b.with(admin.RoleCoordinator)
+		left := b.with(jobstatus.RoleCoordinator)
 		gone := slices.DeleteFunc(slices.Clone(b.members), func(m *member) bool { return m == left })
 		for _, m := range gone {
 			b.must(m.Kill())
@@ -104,7 +104,7 @@ func TestFault26TheLogOfRaftIsGone(t *testing.T) {
 	t.Parallel()
 	b := newBed(t, testrun.Number(t, "SEED", 1), several(t, 3))
 	for range testrun.Number(t, "ROUNDS", 1) {
-		for _, role := range []admin.Role{admin.RoleWorker, admin.RoleCoordinator} {
+		for _, role := range []jobstatus.Role{jobstatus.RoleWorker, jobstatus.RoleCoordinator} {
 			m := b.with(role)
 			b.must(m.Kill())
 			b.must(os.RemoveAll(filepath.Join(b.Dir, m.id, "raft")))
@@ -121,7 +121,7 @@ func TestFault26TheLogOfRaftIsGone(t *testing.T) {
 func TestFault25AnIdIsTakenTwice(t *testing.T) {
 	t.Parallel()
 	b := newBed(t, testrun.Number(t, "SEED", 1), several(t, 3))
-	b.with(admin.RoleCoordinator)
+	b.with(jobstatus.RoleCoordinator)
 	dir := filepath.Join(b.Dir, "twin")
 	twin := programs.Start(t, "the second weir-1", []string{
 		"WEIR__CLUSTER__ID=weir-1", "WEIR__CLUSTER__LISTEN=" + ports.Free(t),

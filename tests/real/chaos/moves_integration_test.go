@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/s3test"
 )
@@ -40,13 +40,13 @@ func TestPausesOfMoves(t *testing.T) {
 	d.file = d.writePipeline()
 	d.startFeed(1)
 	d.add(3)
-	d.with(admin.RoleCoordinator)
+	d.with(jobstatus.RoleCoordinator)
 	d.load(int(3 * 1000 * testrun.Number(t, "STATE_MB", 10)))
 	d.awaitCommit("the ballast")
 
 	if d.program != current {
 		d.measure("baseline, roll", d.rollOntoEmptyDisks)
-		d.measureKill("baseline, kill of a worker", admin.RoleWorker)
+		d.measureKill("baseline, kill of a worker", jobstatus.RoleWorker)
 		d.program = current
 		d.measure("roll from the baseline onto this binary", d.rollOntoEmptyDisks)
 	}
@@ -55,9 +55,9 @@ func TestPausesOfMoves(t *testing.T) {
 	t.Setenv("WEIR__CLUSTER__STANDBYS", "1")
 	d.measure("roll that turns standbys on", d.rollOntoEmptyDisks)
 	d.awaitStandbys()
-	d.measureKill("kill of a worker with a standby", admin.RoleWorker)
+	d.measureKill("kill of a worker with a standby", jobstatus.RoleWorker)
 	d.awaitStandbys()
-	d.measureKill("kill of the coordinator with a standby", admin.RoleCoordinator)
+	d.measureKill("kill of the coordinator with a standby", jobstatus.RoleCoordinator)
 	d.judge()
 }
 
@@ -79,7 +79,7 @@ func (d *deployment) measure(name string, change func()) {
 func (d *deployment) rollOntoEmptyDisks() {
 	for _, old := range slices.Clone(d.members) {
 		pod := d.add(1)[0]
-		d.awaitStatus(pod, func(s admin.Status) bool { return len(s.Members) == len(d.members) })
+		d.awaitStatus(pod, func(s jobstatus.Status) bool { return len(s.Members) == len(d.members) })
 		d.must(old.Stop(moveLimit))
 		d.members = d.except(old)
 		d.awaitWork()
@@ -87,7 +87,7 @@ func (d *deployment) rollOntoEmptyDisks() {
 }
 
 // measureKill kills a pod, and replaces it after the measurement.
-func (d *deployment) measureKill(name string, role admin.Role) {
+func (d *deployment) measureKill(name string, role jobstatus.Role) {
 	d.measure(name, func() {
 		d.killPods(d.with(role))
 		d.awaitWork()
@@ -99,7 +99,7 @@ func (d *deployment) measureKill(name string, role admin.Role) {
 
 func (d *deployment) awaitStandbys() {
 	for _, m := range d.members {
-		d.awaitStatus(m, func(s admin.Status) bool {
+		d.awaitStatus(m, func(s jobstatus.Status) bool {
 			p := s.Peers.Preload
 			return p != nil && !p.Move && p.Bytes > 0 && p.MissingBytes == 0
 		})
@@ -108,22 +108,22 @@ func (d *deployment) awaitStandbys() {
 
 // awaitWork waits for a commit of an attempt in which exactly the present pods have subtasks.
 func (d *deployment) awaitWork() {
-	idle := func(m admin.Member) bool { return len(m.Subtasks) == 0 }
-	d.awaitStatus(d.members[0], func(s admin.Status) bool {
+	idle := func(m jobstatus.Member) bool { return len(m.Subtasks) == 0 }
+	d.awaitStatus(d.members[0], func(s jobstatus.Status) bool {
 		return len(s.Members) == len(d.members) && !slices.ContainsFunc(s.Members, idle)
 	})
 	d.awaitCommit("a move")
 }
 
 // awaitStatus waits for a status of the running job, for as long as a large download may take.
-func (d *deployment) awaitStatus(m *member, wanted func(admin.Status) bool) {
+func (d *deployment) awaitStatus(m *member, wanted func(jobstatus.Status) bool) {
 	d.t.Helper()
 	ctx, cancel := context.WithTimeout(d.t.Context(), moveLimit)
 	defer cancel()
 
 	for {
 		s, err := m.status(ctx)
-		if err == nil && s.State == admin.Running && wanted(s) {
+		if err == nil && s.State == jobstatus.Running && wanted(s) {
 			return
 		}
 		d.alive()

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/duckdbtest"
 	"github.com/weirstream/weir/tests/mysqltest"
@@ -82,8 +82,8 @@ type databaseServer interface {
 
 func databaseFaults(db databaseServer, arm func(postgrestest.Fault) (await func())) []fault {
 	return []fault{
-		{"coordinator killed", 1, func(b *bed) { b.restart(b.early(admin.RoleCoordinator)) }},
-		{"worker killed", 1, func(b *bed) { b.restart(b.early(admin.RoleWorker)) }},
+		{"coordinator killed", 1, func(b *bed) { b.restart(b.early(jobstatus.RoleCoordinator)) }},
+		{"worker killed", 1, func(b *bed) { b.restart(b.early(jobstatus.RoleWorker)) }},
 		{"instance paused", 1, func(b *bed) { b.pause(b.anyMember(), b.between(3*time.Second, 4*time.Second)) }},
 		{"database restarted", 1, func(*bed) { db.Crash(); db.Recover() }},
 		{"commit lost", 1, func(*bed) { arm(postgrestest.LoseCommit)() }},

@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sr"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/internal/tool/embedded"
 	"github.com/weirstream/weir/tests/kafkatest"
@@ -54,7 +55,7 @@ func TestARegistryOutageOnlyCausesLag(t *testing.T) {
 	}
 	first := register("")
 	job.start(1, []string{"REGISTRY=" + registry.URL()}, "registry.yaml")
-	await := func(what string, ok func(admin.Status) bool) (s admin.Status) {
+	await := func(what string, ok func(jobstatus.Status) bool) (s jobstatus.Status) {
 		t.Helper()
 		job.kafka.Until(what, func(ctx context.Context) (err error) {
 			s, err = admin.Fetch(ctx, web, job.addresses[0])
@@ -76,7 +77,7 @@ func TestARegistryOutageOnlyCausesLag(t *testing.T) {
 		})
 		return out
 	}
-	namesRegistry := func(s admin.Status) bool {
+	namesRegistry := func(s jobstatus.Status) bool {
 		return strings.Contains(fmt.Sprint(s.Reason, s.Warnings), registry.URL())
 	}
 	first()
@@ -89,13 +90,13 @@ func TestARegistryOutageOnlyCausesLag(t *testing.T) {
 	t.Log(before.Warnings)
 	end := time.Now().Add(time.Duration(testrun.Number(t, "OUTAGE", 11)) * time.Second)
 	time.Sleep(time.Until(end)) // the outage
-	after := await("a checkpoint during the outage", func(s admin.Status) bool {
+	after := await("a checkpoint during the outage", func(s jobstatus.Status) bool {
 		return namesRegistry(s) && s.Checkpoints.Committed != nil && s.Checkpoints.Committed.Time.After(end)
 	})
 	results(round)
 	registry.SetAvailable(true)
 	results(2 * round)
-	if s := await("the end of the warning", func(s admin.Status) bool { return !namesRegistry(s) }); s.Attempt !=
+	if s := await("the end of the warning", func(s jobstatus.Status) bool { return !namesRegistry(s) }); s.Attempt !=
 		before.Attempt || after.Attempt != before.Attempt {
 		t.Errorf("the outage caused a restart: %+v", s.Failures)
 	}
@@ -103,8 +104,8 @@ func TestARegistryOutageOnlyCausesLag(t *testing.T) {
 	registry.SetAvailable(false)
 	first()
 	programs.Restart(t, job.instances[0])
-	t.Log(await("a start that waits", func(s admin.Status) bool {
-		return s.State == admin.Starting && namesRegistry(s)
+	t.Log(await("a start that waits", func(s jobstatus.Status) bool {
+		return s.State == jobstatus.Starting && namesRegistry(s)
 	}).Reason)
 	registry.SetAvailable(true)
 	out := results(3 * round)

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/failpoint"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 )
@@ -76,10 +76,10 @@ func TestOtherInstancesUnderLoad(t *testing.T) {
 			b.killAll()
 		}
 		b.diesWith(failpoint.Restored, 0)
-		b.restart(b.early(admin.RoleCoordinator))
+		b.restart(b.early(jobstatus.RoleCoordinator))
 		what := fmt.Sprintf("%d instances", n)
 		b.faults.add(what, b.awaitCommit(what))
-		b.with(admin.RoleCoordinator) // all of them are in the job
+		b.with(jobstatus.RoleCoordinator) // all of them are in the job
 	}
 	b.judge()
 }

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 )
 
@@ -29,7 +29,7 @@ func (b *bed) injectRounds(ofPods, ofKafka, outages []fault, afterRound func()) 
 			round = append(round, outages[i/2])
 		}
 
-		b.with(admin.RoleCoordinator)
+		b.with(jobstatus.RoleCoordinator)
 		for _, f := range round {
 			done++
 			b.t.Logf("%s fault %d of %d: %s", time.Now().Format(time.TimeOnly), done, count, f.name)

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/programs"
 	"github.com/weirstream/weir/tests/s3test"
@@ -65,7 +65,7 @@ func TestInstancesShareS3(t *testing.T) {
 	server := s3test.Start(t)
 	proxy := server.Fail(t, testrun.Number(t, "SEED", 1), failing)
 	b := newBed(t, testrun.Number(t, "SEED", 1), several(t, 3), func(p *pipeline) { p.S3 = proxy.URL })
-	for _, role := range []admin.Role{admin.RoleWorker, admin.RoleCoordinator} {
+	for _, role := range []jobstatus.Role{jobstatus.RoleWorker, jobstatus.RoleCoordinator} {
 		m := b.with(role)
 		b.must(m.Kill())
 		b.faults.jobs++

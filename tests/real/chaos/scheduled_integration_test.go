@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/remote/store/s3store"
 	"github.com/weirstream/weir/internal/testhook/failpoint"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/s3test"
@@ -30,9 +31,9 @@ func TestScheduledSavepointsSurviveKills(t *testing.T) {
 		"WEIR__CHECKPOINT__S3__ENDPOINT=" + server.URL,
 		"WEIR__CHECKPOINT__S3__ACCESS_KEY=" + s3test.AccessKey, "WEIR__CHECKPOINT__S3__SECRET_KEY=" + s3test.SecretKey,
 	}
-	store, err := checkpoint.NewS3(checkpoint.S3Options{
+	store, err := s3store.NewS3(s3store.S3Options{
 		Bucket: s3test.Bucket, Endpoint: server.URL, Silence: recovery,
-		Credentials: checkpoint.S3Credentials{AccessKey: s3test.AccessKey, SecretKey: s3test.SecretKey},
+		Credentials: s3store.S3Credentials{AccessKey: s3test.AccessKey, SecretKey: s3test.SecretKey},
 	})
 	b.must(err)
 	defer store.Close()

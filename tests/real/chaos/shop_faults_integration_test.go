@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 )
 
@@ -41,8 +41,8 @@ func (s *shopJob) outages() []fault {
 
 func (d *deployment) podFaults() []fault {
 	return []fault{
-		{"coordinator killed", 6, func(b *bed) { d.replace(b.with(admin.RoleCoordinator)) }},
-		{"worker killed", 6, func(b *bed) { d.replace(b.with(admin.RoleWorker)) }},
+		{"coordinator killed", 6, func(b *bed) { d.replace(b.with(jobstatus.RoleCoordinator)) }},
+		{"worker killed", 6, func(b *bed) { d.replace(b.with(jobstatus.RoleWorker)) }},
 		{"pod paused", 4, func(b *bed) { b.pause(b.anyMember(), b.between(100*time.Millisecond, 6*time.Second)) }},
 		{"all pods killed", 1, func(*bed) { d.replace(d.members...) }},
 		{"pod rolled", 4, func(*bed) {
@@ -78,7 +78,7 @@ func (d *deployment) preloadFaults() []fault {
 
 // settledPod waits until the cluster is whole, and returns any pod.
 func (d *deployment) settledPod() *member {
-	d.with(admin.RoleCoordinator)
+	d.with(jobstatus.RoleCoordinator)
 	return d.anyMember()
 }
 

@@ -23,8 +23,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/postgrestest"
 	"github.com/weirstream/weir/tests/s3test"
@@ -78,7 +78,7 @@ func startShopJob(t *testing.T) *shopJob {
 	s.startOrders()
 	s.add(3)
 	s.awaitCommit("start")
-	s.with(admin.RoleCoordinator)
+	s.with(jobstatus.RoleCoordinator)
 	return s
 }
 

@@ -10,6 +10,8 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/remote/store/kafkastore"
+	"github.com/weirstream/weir/internal/remote/store/s3store"
 	"github.com/weirstream/weir/internal/tool/verify"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore"
@@ -67,16 +69,16 @@ func (b *bed) store() checkpoint.Location {
 		return checkpoint.Location{Cloud: new(b.Cloud.Location(b.Job))}
 	}
 	if b.S3 == "" && b.KafkaStore {
-		topic := &checkpoint.KafkaOptions{Topic: b.Job + "-weir-checkpoints"}
+		topic := &kafkastore.Options{Topic: b.Job + "-weir-checkpoints"}
 		topic.Connection.Brokers = b.kafka.Brokers()
 		return checkpoint.Location{Kafka: topic}
 	}
 	if b.S3 == "" {
 		return checkpoint.Location{Dir: filepath.Join(b.Dir, "checkpoints")}
 	}
-	return checkpoint.Location{S3: &checkpoint.S3Options{
+	return checkpoint.Location{S3: &s3store.S3Options{
 		Bucket: s3test.Bucket, Prefix: b.Job, Endpoint: b.S3, Silence: recovery,
-		Credentials: checkpoint.S3Credentials{AccessKey: s3test.AccessKey, SecretKey: s3test.SecretKey},
+		Credentials: s3store.S3Credentials{AccessKey: s3test.AccessKey, SecretKey: s3test.SecretKey},
 	}}
 }
 

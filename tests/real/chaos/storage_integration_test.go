@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 )
 
@@ -60,7 +60,7 @@ func (b *bed) fillDisk(dir string, meanwhile func()) {
 // settle waits until every instance has its subtasks, and has committed with them.
 func (b *bed) settle() {
 	if len(b.members) > 1 {
-		b.with(admin.RoleCoordinator)
+		b.with(jobstatus.RoleCoordinator)
 	}
 	b.awaitCommit("all instances took their places")
 }

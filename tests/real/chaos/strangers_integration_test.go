@@ -23,6 +23,7 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/remote/peer"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/internal/tool/certs"
 )
@@ -287,7 +288,7 @@ func TestStrangersAreRefused(t *testing.T) {
 	t.Setenv("GOGC", "25") // what is in use is bounded, not what the collector leaves for later
 	b := newBed(t, testrun.Number(t, "SEED", 1), several(t, 3), secured(t))
 	l := b.ledger
-	coordinator := b.with(admin.RoleCoordinator)
+	coordinator := b.with(jobstatus.RoleCoordinator)
 	b.awaitCommit("start")
 	b.resumed(l, 0, time.Now()) // the reader of the ledger has come as far
 	few := taken{goroutines: 50, files: 50, memory: 64 << 20}

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/failpoint"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/internal/tool/verify"
@@ -27,7 +27,7 @@ import (
 func TestUpgradeAndRollback(t *testing.T) {
 	t.Parallel()
 	b := newBed(t, testrun.Number(t, "SEED", 1), several(t, 3), func(p *pipeline) { p.Light = true })
-	b.with(admin.RoleCoordinator)
+	b.with(jobstatus.RoleCoordinator)
 	// The file is valid only with an address.
 	file, listen := filepath.Join(b.Dir, "pipeline.yaml"), "--cluster-listen="+b.Peers[0]
 	b.change(file, "  per_user:", "  users:\n    previously: per_user", "from: per_user", "from: users",
@@ -38,7 +38,7 @@ func TestUpgradeAndRollback(t *testing.T) {
 		upgrading.waits()
 		b.must(m.Stop(recovery))
 		b.must(m.Start())
-		b.with(admin.RoleCoordinator)
+		b.with(jobstatus.RoleCoordinator)
 		if i == 0 {
 			upgrading = upgrading.again()
 		}
@@ -119,7 +119,7 @@ func (b *bed) rollBackWithKills() {
 // rejoined fails until the instance sees a running job of n instances.
 func (m *member) rejoined(ctx context.Context, n int) error {
 	s, err := m.status(ctx)
-	if err == nil && (s.State != admin.Running || len(s.Members) != n) {
+	if err == nil && (s.State != jobstatus.Running || len(s.Members) != n) {
 		err = fmt.Errorf("%s is %s (%s) and sees %d instances", m.id, s.State, s.Reason, len(s.Members))
 	}
 	return err

@@ -17,7 +17,7 @@ import (
 	"text/template"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/internal/tool/instance"
 	"github.com/weirstream/weir/tests/kafkatest"
@@ -186,7 +186,7 @@ func (r *trial) hasCommitted() bool {
 	}
 	defer response.Body.Close()
 
-	var s admin.Status
+	var s jobstatus.Status
 	return json.NewDecoder(response.Body).Decode(&s) == nil &&
 		s.Checkpoints.Committed != nil && s.Checkpoints.Committed.Time.After(s.Started)
 }

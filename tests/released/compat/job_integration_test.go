@@ -18,6 +18,7 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/tool/instance"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/tests/kafkatest"
@@ -102,7 +103,7 @@ func (j *job) start(version *tree, listen string, env []string, flags ...string)
 }
 
 // status fails the test if the process has exited.
-func (p *process) status(ctx context.Context) (admin.Status, error) {
+func (p *process) status(ctx context.Context) (jobstatus.Status, error) {
 	select {
 	case err := <-p.Exited():
 		p.t.Fatal(p.Ended(err))
@@ -174,7 +175,7 @@ func (j *job) lastCommitted(ctx context.Context, p *process) (manifest, error) {
 	if err != nil {
 		return manifest{}, err
 	}
-	if s.State != admin.Running || s.Checkpoints.Committed == nil {
+	if s.State != jobstatus.Running || s.Checkpoints.Committed == nil {
 		return manifest{}, fmt.Errorf("the job is %s (%s) and has no commit", s.State, s.Reason)
 	}
 	if m, ok := p.manifests[s.Checkpoints.Committed.ID]; ok {
@@ -188,7 +189,7 @@ func (j *job) lastCommitted(ctx context.Context, p *process) (manifest, error) {
 }
 
 // inspect returns the manifest of the committed checkpoint of a status.
-func (j *job) inspect(ctx context.Context, version *tree, s *admin.Status) (manifest, error) {
+func (j *job) inspect(ctx context.Context, version *tree, s *jobstatus.Status) (manifest, error) {
 	id := s.Checkpoints.Committed.ID
 	if j.store != "" {
 		return j.readManifest(ctx, s.Job, record.CheckpointID(id))

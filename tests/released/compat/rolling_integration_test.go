@@ -17,8 +17,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/failpoint"
 	"github.com/weirstream/weir/internal/tool/verify"
 	"github.com/weirstream/weir/tests/kafkatest"
@@ -201,7 +201,7 @@ func (c *cluster) replace(i int, version *tree) (coordinator int) {
 }
 
 // awaitStatus waits until instance i is ready, with a status that ok accepts.
-func (c *cluster) awaitStatus(i int, what string, ok func(admin.Status) bool) {
+func (c *cluster) awaitStatus(i int, what string, ok func(jobstatus.Status) bool) {
 	c.t.Helper()
 	c.kafka.Until(what, func(ctx context.Context) error {
 		s, err := c.members[i].status(ctx)
@@ -282,13 +282,13 @@ func (c *cluster) awaitProgress() (coordinator int) {
 
 func (c *cluster) active(ctx context.Context) (coordinator int, err error) {
 	coordinator = -1
-	var members []admin.Member
+	var members []jobstatus.Member
 	for i, m := range c.members {
 		s, err := m.status(ctx)
 		if err != nil {
 			return 0, err
 		}
-		if s.State != admin.Running || len(s.Members) != len(c.members) || s.Peers == nil || s.Peers.Lacks != "" {
+		if s.State != jobstatus.Running || len(s.Members) != len(c.members) || s.Peers == nil || s.Peers.Lacks != "" {
 			return 0, fmt.Errorf("weir-%d is %s (%s) and sees %d instances: %+v", i, s.State, s.Reason, len(s.Members), s.Peers)
 		}
 		if s.Peers.Coordinates {
@@ -300,7 +300,7 @@ func (c *cluster) active(ctx context.Context) (coordinator int, err error) {
 	}
 
 	for i, p := range c.members {
-		works := slices.ContainsFunc(members, func(m admin.Member) bool {
+		works := slices.ContainsFunc(members, func(m jobstatus.Member) bool {
 			return m.Instance == fmt.Sprint("weir-", i) && len(m.Subtasks) > 0
 		})
 		if works != (p.version.plan == c.members[coordinator].version.plan) {

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/tests/released/internal/fixture"
 )
 
@@ -137,8 +137,8 @@ func (s *sqlTest) restart(what string, j *sqlJob) {
 const instances, majority = 3, 2
 
 // rebalanced reports whether no instance waits for subtasks. One of another version is a spare.
-func rebalanced(s admin.Status) bool {
-	waits := func(m admin.Member) bool { return len(m.Subtasks) == 0 && m.Revision == s.Revision }
+func rebalanced(s jobstatus.Status) bool {
+	waits := func(m jobstatus.Member) bool { return len(m.Subtasks) == 0 && m.Revision == s.Revision }
 	return len(s.Members) == instances && !slices.ContainsFunc(s.Members, waits)
 }
 

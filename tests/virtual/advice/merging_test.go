@@ -6,7 +6,7 @@ import (
 	"maps"
 	"testing"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/tests/kafkatest"
 )
 
@@ -30,7 +30,7 @@ func (u *user) mergeChanges() {
 func (u *user) awaitUnmerged(want map[string]string) {
 	u.t.Helper()
 	u.await(func() error {
-		var s admin.Status
+		var s jobstatus.Status
 		output := u.awaitOutput("weir status job.sql --output json", "{").words
 		must(u.t, json.Unmarshal([]byte(output), &s))
 		got := map[string]string{}

@@ -14,7 +14,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kfake"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/ports"
 	"github.com/weirstream/weir/tests/virtual"
@@ -227,7 +227,7 @@ func (u *user) awaitStatus(phrase string) text {
 func (u *user) awaitOwnCommit() {
 	u.t.Helper()
 	u.await(func() error {
-		var s admin.Status
+		var s jobstatus.Status
 		err := json.Unmarshal([]byte(u.awaitOutput("weir status job.sql --output json", "{").words), &s)
 		if c := s.Checkpoints.Committed; err == nil && (c == nil || c.Restored) {
 			return errors.New("the job has not committed since its start")

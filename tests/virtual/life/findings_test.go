@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/virtual"
@@ -33,7 +33,7 @@ func (l *life) continueWith(text string) {
 }
 
 // awaitVerdict requires a verdict of each instance within a time. Its first finding must have all parts.
-func (l *life) awaitVerdict(within time.Duration, kind admin.VerdictKind, parts ...string) {
+func (l *life) awaitVerdict(within time.Duration, kind jobstatus.VerdictKind, parts ...string) {
 	l.t.Helper()
 	must(l.t, rig.Poll{Within: within, Every: time.Second}.Until(func() error {
 		for _, i := range l.job.instances {
@@ -73,7 +73,7 @@ func TestAnOpenTransactionIsAFinding(t *testing.T) {
 	live(t, "instances=3 totals=90 charged=100", func(l *life) {
 		l.viewAge("totals") // the first read makes the instance follow the commits
 		txn := l.broker.Transactional("upstream").Begin().Write(orders, kafkatest.Record{Partition: 1, Value: []byte("{}")})
-		l.awaitVerdict(time.Minute, admin.VerdictWarning, "Partition 1 of orders", "open transaction")
+		l.awaitVerdict(time.Minute, jobstatus.VerdictWarning, "Partition 1 of orders", "open transaction")
 		if blocked, other := l.viewAge("totals"), l.viewAge("charged"); blocked < 40*time.Second || other > 5*time.Second {
 			l.t.Errorf("the view of the orders is %v old, and that of the fees %v", blocked, other)
 		}
@@ -85,7 +85,7 @@ func TestAnOpenTransactionIsAFinding(t *testing.T) {
 		// before or after the verdict changes, and both have the same deadline.
 		txn.Abort()
 		deadline := time.Now().Add(5 * time.Second)
-		l.awaitVerdict(time.Until(deadline), admin.VerdictHealthy)
+		l.awaitVerdict(time.Until(deadline), jobstatus.VerdictHealthy)
 		must(l.t, rig.Poll{Within: time.Until(deadline), Every: 100 * time.Millisecond}.Until(func() error {
 			if age := l.viewAge("totals"); age > 5*time.Second {
 				return fmt.Errorf("the view is still %v old", age)
@@ -100,7 +100,7 @@ func TestADeletedOutputIsAFinding(t *testing.T) {
 		l.broker.client.PurgeTopicsFromClient("totals") // it would fetch again without a pause
 		l.broker.Endpoint.DeleteTopic("totals")
 		l.services.orderInEachPartition()
-		l.awaitVerdict(time.Minute, admin.VerdictNotCommitting, "totals", "UNKNOWN_TOPIC")
+		l.awaitVerdict(time.Minute, jobstatus.VerdictNotCommitting, "totals", "UNKNOWN_TOPIC")
 	})
 }
 
@@ -119,7 +119,7 @@ func TestAnAgedSavepointOfAnUpgradeIsNoFinding(t *testing.T) {
 		l.continueWith("trade count=5\nupgrade totals=80\ntrade count=5\ntrim orders percent=100\npause seconds=70")
 		s, err := l.job.status(l.t.Context(), l.job.instances[0])
 		must(l.t, err)
-		if !strings.Contains(fmt.Sprint(s.Inputs), string(admin.InputGone)) {
+		if !strings.Contains(fmt.Sprint(s.Inputs), string(jobstatus.InputGone)) {
 			l.t.Fatalf("no savepoint has lost its input: %+v", s.Inputs)
 		}
 		if text := l.statusText(); !strings.HasPrefix(text, "shop is healthy.") || strings.Contains(text, "gap") {
@@ -131,7 +131,7 @@ func TestAnAgedSavepointOfAnUpgradeIsNoFinding(t *testing.T) {
 func TestAJobThatHasRecoveredIsHealthy(t *testing.T) {
 	live(t, "instances=3 parallelism=2 totals=90 windows=90 charged=100 mailed=90", func(l *life) {
 		l.continueWith("kill instance=1 count=10\nsettle")
-		l.awaitVerdict(15*time.Second, admin.VerdictHealthy)
+		l.awaitVerdict(15*time.Second, jobstatus.VerdictHealthy)
 		if text := l.statusText(); strings.Count(text, "\n") > 24 {
 			l.t.Errorf("the status does not fit on one screen:\n%s", text)
 		}

@@ -15,7 +15,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/virtual"
@@ -84,7 +83,7 @@ func (j *stockJob) repairAsAdvised(said, flags string) {
 
 	j.job.stop(j.instance)
 	j.start()
-	j.awaitVerdict(eventMemory+watchInterval, admin.VerdictHealthy)
+	j.awaitVerdict(eventMemory+watchInterval, jobstatus.VerdictHealthy)
 	j.expect(0, "verify")
 }
 
@@ -220,7 +219,7 @@ func TestASoundJobDoesNotStopAtAGap(t *testing.T) {
 				meetGap(j)
 				j.send("c 10", "c 11")
 				j.awaitRows(1, 2, 3, 4, 5, 6, 8, 9, 10, 11)
-				j.awaitVerdict(eventMemory+watchInterval, admin.VerdictHealthy)
+				j.awaitVerdict(eventMemory+watchInterval, jobstatus.VerdictHealthy)
 			})
 		})
 	}
@@ -243,7 +242,7 @@ func TestATableWithoutRowsDoesNotStopAtAGap(t *testing.T) {
 			j.loseDelete()
 			j.start()
 			j.awaitRows(1, 2, 4, 8, 9)
-			j.awaitVerdict(time.Minute, admin.VerdictHealthy)
+			j.awaitVerdict(time.Minute, jobstatus.VerdictHealthy)
 		})
 	}
 }
@@ -271,7 +270,7 @@ func TestAGapIsDamageIfTheRetentionIsUnknown(t *testing.T) {
 		j.leaveGap()
 		j.start()
 		j.awaitRows(1, 2, 3, 4, 5, 6, 8, 9)
-		j.awaitVerdict(time.Minute, admin.VerdictHealthy)
+		j.awaitVerdict(time.Minute, jobstatus.VerdictHealthy)
 
 		j.job.stop(j.instance)
 		j.loseDelete()
@@ -279,7 +278,7 @@ func TestAGapIsDamageIfTheRetentionIsUnknown(t *testing.T) {
 		j.awaitVerdict(time.Minute, jobstatus.VerdictDamaged, "cannot tell how long", "weir rebuild FILE --reload stock")
 		j.expect(0, "rebuild --reload stock")
 		j.awaitRows(1, 2, 4, 5, 6, 8, 9)
-		j.awaitVerdict(eventMemory+watchInterval, admin.VerdictHealthy)
+		j.awaitVerdict(eventMemory+watchInterval, jobstatus.VerdictHealthy)
 	})
 }
 
@@ -294,7 +293,7 @@ INSERT INTO copied SELECT id, COUNT(*) FROM stock GROUP BY id;`
 		j.leaveGap()
 		j.start()
 		j.awaitRows(1, 2, 4, 8, 9)
-		j.awaitVerdict(time.Minute, admin.VerdictHealthy)
+		j.awaitVerdict(time.Minute, jobstatus.VerdictHealthy)
 
 		j.job.stop(j.instance)
 		j.leaveGap()
@@ -317,7 +316,7 @@ INSERT INTO copied SELECT s.id, k.a FROM sales s JOIN stock FOR SYSTEM_TIME AS O
 		j.leaveGap()
 		j.start()
 		time.Sleep(10 * time.Second)
-		j.awaitVerdict(time.Minute, admin.VerdictHealthy)
+		j.awaitVerdict(time.Minute, jobstatus.VerdictHealthy)
 
 		j.job.stop(j.instance)
 		j.leaveGap()
@@ -346,7 +345,7 @@ sinks: {copied: {from: stock, topic: copied, emit: on_checkpoint}}
 		j.leaveGap()
 		j.start()
 		j.awaitRows(1, 2, 3, 4, 8, 9)
-		j.awaitVerdict(time.Minute, admin.VerdictHealthy)
+		j.awaitVerdict(time.Minute, jobstatus.VerdictHealthy)
 
 		j.job.stop(j.instance)
 		j.loseDelete()

@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
@@ -12,7 +11,7 @@ func TestANewSnapshotIsDamageUntilItsReload(t *testing.T) {
 	const advice = "weir rebuild FILE --reload stock"
 	for _, flag := range []string{"", " --in-job"} {
 		withStock(t, func(j *stockJob) {
-			j.awaitVerdict(time.Minute, admin.VerdictHealthy)
+			j.awaitVerdict(time.Minute, jobstatus.VerdictHealthy)
 
 			// The second round shows that an earlier reload does not cover a later snapshot.
 			for _, last := range []string{"last 3", "last 7"} {
@@ -26,7 +25,7 @@ func TestANewSnapshotIsDamageUntilItsReload(t *testing.T) {
 
 				j.expect(0, "rebuild --reload stock"+flag)
 				time.Sleep(time.Minute)
-				j.awaitVerdict(eventMemory, admin.VerdictHealthy)
+				j.awaitVerdict(eventMemory, jobstatus.VerdictHealthy)
 			}
 			j.awaitRows(2, 7)
 		})

@@ -14,7 +14,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/contracts/consent"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/tests/virtual"
@@ -154,7 +153,7 @@ func (j *clicksJob) rebuildAsAdvised(topic string, flags ...string) {
 	time.Sleep(eventMemory + watchInterval)
 	j.awaitVerdict(time.Second, jobstatus.VerdictDamaged, "topic "+topic, "weir rebuild FILE --also "+topic)
 	j.decode(j.repair("rebuild", "needs no restart", 100, 100, append(flags, "--also", topic)...), new(any))
-	j.awaitVerdict(watchInterval, admin.VerdictHealthy)
+	j.awaitVerdict(watchInterval, jobstatus.VerdictHealthy)
 }
 
 func TestAViewOnARecreatedTopicGetsItsRowsFromTheState(t *testing.T) {
@@ -165,7 +164,7 @@ func TestAViewOnARecreatedTopicGetsItsRowsFromTheState(t *testing.T) {
 		j.start(100, 100, j.acceptRecreated("sums", "large"))
 		j.awaitRows("sums", map[int]int{1: 10, 2: 20, 3: 70})
 		j.awaitRows("large", map[int]int{2: 20, 3: 40})
-		j.awaitVerdict(watchInterval, admin.VerdictHealthy)
+		j.awaitVerdict(watchInterval, jobstatus.VerdictHealthy)
 		j.stop()
 
 		written := len(j.broker.ReadCommitted("sums"))
@@ -205,7 +204,7 @@ func TestATopicThatIsRecreatedDuringAReplayGetsItsRows(t *testing.T) {
 		j.decode(command, new(any))
 		j.awaitRows("sums", map[int]int{1: 10, 2: 20})
 		j.awaitRows("large", map[int]int{2: 20, 3: 30})
-		j.awaitVerdict(eventMemory+watchInterval, admin.VerdictHealthy)
+		j.awaitVerdict(eventMemory+watchInterval, jobstatus.VerdictHealthy)
 	})
 }
 
@@ -236,7 +235,7 @@ func TestATopicThatIsRecreatedBeforeARollbackGetsItsRows(t *testing.T) {
 				j.decode(command, new(any))
 				j.awaitRows("sums", map[int]int{1: 10, 2: 20, 3: 31})
 				j.awaitRows("large", map[int]int{2: 20, 3: 30})
-				j.awaitVerdict(eventMemory+watchInterval, admin.VerdictHealthy)
+				j.awaitVerdict(eventMemory+watchInterval, jobstatus.VerdictHealthy)
 			})
 		})
 	}

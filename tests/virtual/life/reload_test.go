@@ -14,7 +14,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/tests/virtual/internal/rig"
@@ -176,7 +175,7 @@ func TestARebuildAfterARecreatedTopicPrintsTheReload(t *testing.T) {
 
 		j.follow(j.expect(statusRefused, "rebuild --also all", "topic stock was recreated"))
 		j.awaitRows(1, 2, 7)
-		j.awaitVerdict(eventMemory+watchInterval, admin.VerdictHealthy)
+		j.awaitVerdict(eventMemory+watchInterval, jobstatus.VerdictHealthy)
 		j.expect(0, "verify")
 	})
 }
@@ -197,7 +196,7 @@ func TestASkippedTruncateIsRepairedByAReload(t *testing.T) {
 
 		j.follow(j.expect(statusDiffers, "verify", "extra: key"))
 		j.awaitRows(2, 9)
-		j.awaitVerdict(eventMemory+watchInterval, admin.VerdictHealthy)
+		j.awaitVerdict(eventMemory+watchInterval, jobstatus.VerdictHealthy)
 	})
 }
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
 // output is the topic of a query, with its reference.
@@ -86,7 +86,7 @@ func (l *life) checkFetching() error {
 		return err
 	}
 	// The high watermark is 0 until the first response.
-	isUnread := func(p admin.SourcePartition) bool { return p.HighWatermark < p.Position || p.Error != "" }
+	isUnread := func(p jobstatus.SourcePartition) bool { return p.HighWatermark < p.Position || p.Error != "" }
 	if len(s.Sources) == 0 || slices.ContainsFunc(s.Sources, isUnread) {
 		return fmt.Errorf("the job does not fetch all its partitions: %+v", s.Sources)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/tests/virtual/internal/rig"
 )
@@ -27,7 +28,7 @@ const (
 )
 
 // status asks an instance for the status of the job.
-func (d *deployment) status(ctx context.Context, i *instance) (admin.Status, error) {
+func (d *deployment) status(ctx context.Context, i *instance) (jobstatus.Status, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	return admin.Fetch(ctx, d.client, "http://"+i.http)
@@ -43,7 +44,7 @@ func (l *life) awaitHealthy() {
 	for _, i := range l.job.instances {
 		must(l.t, rig.Poll{Within: eventMemory + 2*watchInterval - time.Since(began), Every: time.Second}.Until(func() error {
 			s, err := l.job.status(l.t.Context(), i)
-			if err == nil && s.Verdict.Kind != admin.VerdictHealthy {
+			if err == nil && s.Verdict.Kind != jobstatus.VerdictHealthy {
 				findings, _ := json.Marshal(s.Verdict.Findings)
 				return fmt.Errorf("%s does not call the job healthy: %s", i.name, findings)
 			}
@@ -74,7 +75,7 @@ func (l *life) followWarnings() {
 
 // warns reports whether the job has a warning that affects its verdict and contains part.
 func (l *life) warns(part string) bool {
-	var s admin.Status
+	var s jobstatus.Status
 	l.job.await(func() (err error) {
 		s, err = l.job.status(l.t.Context(), l.job.instances[0])
 		return err
@@ -153,9 +154,9 @@ func (w *verdictWatcher) check(ctx context.Context) {
 			continue
 		}
 
-		healthy, overdue := s.Verdict.Kind == admin.VerdictHealthy, -1
+		healthy, overdue := s.Verdict.Kind == jobstatus.VerdictHealthy, -1
 		for n, r := range w.waiting {
-			reads := slices.ContainsFunc(s.Sources, func(p admin.SourcePartition) bool { return p.Topic == r.Topic })
+			reads := slices.ContainsFunc(s.Sources, func(p jobstatus.SourcePartition) bool { return p.Topic == r.Topic })
 			if !reads && len(s.Sources) > 0 {
 				w.waiting[n].since = time.Now() // the wait begins when an edit adds a query on the topic
 			} else if reads && time.Since(r.since) >= longestWait {

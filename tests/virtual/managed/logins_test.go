@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/tests/internal/provider"
 	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/tests/virtual/process"
@@ -84,7 +84,7 @@ func TestAJobOutlastsRefusedLogins(t *testing.T) {
 		for range 8 {
 			time.Sleep(15 * time.Second)
 			v := s.verdict()
-			if v.Kind != admin.VerdictLoginRefused || !strings.Contains(v.Findings[0].Text, invalidCredentials) {
+			if v.Kind != jobstatus.VerdictLoginRefused || !strings.Contains(v.Findings[0].Text, invalidCredentials) {
 				t.Fatalf("the verdict is %+v\n%s", v, job.Stderr.Tail())
 			}
 		}
@@ -95,7 +95,7 @@ func TestAJobOutlastsRefusedLogins(t *testing.T) {
 
 		s.Refuse("")
 		s.awaitCopies(job, 20*time.Second)
-		if v := s.verdict(); v.Kind == admin.VerdictLoginRefused {
+		if v := s.verdict(); v.Kind == jobstatus.VerdictLoginRefused {
 			t.Errorf("the verdict is still %+v", v)
 		}
 	})
@@ -143,7 +143,7 @@ func TestAChangedPrincipalCostsOnlyAConnection(t *testing.T) {
 		if log := job.Stderr.String(); strings.Contains(log, "principals") {
 			t.Errorf("the log warns of the renewals:\n%s", log)
 		}
-		if v := s.verdict(); v.Level != admin.Healthy {
+		if v := s.verdict(); v.Level != jobstatus.Healthy {
 			t.Errorf("the verdict is %+v", v)
 		}
 	})

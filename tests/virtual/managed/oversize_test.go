@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/tests/internal/provider"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/virtual"
@@ -31,7 +31,7 @@ func TestTheStatusNamesAResultAboveTheBrokersLimit(t *testing.T) {
 		time.Sleep(15 * time.Second)
 
 		v, text := s.verdict(), s.weir("status", "--address", s.listen)
-		if v.Kind != admin.VerdictNotCommitting || !strings.Contains(v.Findings[0].Text, requestAdvice) ||
+		if v.Kind != jobstatus.VerdictNotCommitting || !strings.Contains(v.Findings[0].Text, requestAdvice) ||
 			strings.Contains(text, "aligning") {
 			t.Errorf("the verdict is %+v, and the status is:\n%s", v, text)
 		}

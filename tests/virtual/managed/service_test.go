@@ -15,7 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"go.uber.org/goleak"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/tests/internal/provider"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/ports"
@@ -126,13 +126,13 @@ func (s *service) idsIn(topic string) (ids []int) {
 	return ids
 }
 
-func (s *service) verdict() *admin.Verdict {
+func (s *service) verdict() *jobstatus.Verdict {
 	client := http.Client{Transport: &http.Transport{DialContext: virtual.NetworkOf(s.t).Dial, DisableKeepAlives: true}}
 	response, err := client.Get("http://" + s.listen + "/api/v1/job")
 	must(s.t, err)
 	defer response.Body.Close()
 
-	var status admin.Status
+	var status jobstatus.Status
 	must(s.t, json.NewDecoder(response.Body).Decode(&status))
 	return status.Verdict
 }

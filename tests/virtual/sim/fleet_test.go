@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/admin"
-	"github.com/weirstream/weir/internal/report/brief"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
@@ -194,7 +193,7 @@ func (f *fleet) roll() {
 			starting[f.add()] = startup()
 		}
 		for pod, serves := range starting {
-			if s := brief.Of(pod.running.Job); time.Now().After(serves) && s.Ready(within) == nil {
+			if s := pod.running.Job.Brief(); time.Now().After(serves) && s.Ready(within) == nil {
 				delete(starting, pod)
 				available++
 			}

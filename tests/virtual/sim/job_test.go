@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/tests/faultnet"
 	"github.com/weirstream/weir/tests/kafkatest"
@@ -216,7 +216,8 @@ func (j *job) together() {
 	j.t.Helper()
 	j.await("all instances at work together", func() error {
 		for _, i := range j.instances {
-			if s := i.running.Status(); s.State != admin.Running || len(s.Members) != len(j.instances) || s.Peers.Lacks != "" {
+			if s := i.running.Status(); s.State != jobstatus.Running || len(s.Members) != len(j.instances) ||
+				s.Peers.Lacks != "" {
 				return fmt.Errorf("%s is %s and sees %d members: %+v", i.settings.Instance, s.State, len(s.Members), s.Peers)
 			}
 		}

@@ -9,7 +9,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/statestore"
@@ -296,7 +295,7 @@ func (j *walledJob) awaitAllWorking() {
 	}
 }
 
-func workers(s admin.Status) (n int) {
+func workers(s jobstatus.Status) (n int) {
 	for _, m := range s.Members {
 		if len(m.Subtasks) > 0 {
 			n++

@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/tests/virtual"
@@ -230,7 +230,7 @@ func TestOnlyOneOfTwoClustersCommits(t *testing.T) {
 					continue
 				}
 				coordinators++
-				if pod.running.Own().State == admin.Running {
+				if pod.running.Own().State == jobstatus.Running {
 					working++
 				}
 			}

@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/remote/store/s3store"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/ports"
 	"github.com/weirstream/weir/tests/s3test/fakes3"
@@ -235,9 +236,9 @@ func (l *life) checkFiles() error {
 // checkSavepoints reads all files of the confirmed savepoints and of the scheduled ones, without the
 // proxy.
 func (l *life) checkSavepoints() {
-	store, err := checkpoint.NewS3(checkpoint.S3Options{
+	store, err := s3store.NewS3(s3store.S3Options{
 		Bucket: fakes3.Bucket, Endpoint: virtual.Serve(l.t, l.bucket).URL, Silence: time.Minute,
-		Credentials: checkpoint.S3Credentials{AccessKey: "key", SecretKey: "secret"}, Network: virtual.NetworkOf(l.t),
+		Credentials: s3store.S3Credentials{AccessKey: "key", SecretKey: "secret"}, Network: virtual.NetworkOf(l.t),
 	})
 	must(l.t, err)
 	defer store.Close()

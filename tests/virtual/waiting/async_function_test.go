@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"github.com/weirstream/weir"
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/app/cli"
 	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/topology/step"
@@ -144,7 +144,7 @@ func TestAnAsyncFunctionStaysBusy(t *testing.T) {
 				j.ask(backlog(posts)...)
 			}
 			j.start()
-			j.await("a call", func(admin.Status) bool { return j.calls.Load() > 0 })
+			j.await("a call", func(jobstatus.Status) bool { return j.calls.Load() > 0 })
 			time.Sleep(16 * time.Second)
 			if calls := j.calls.Load(); calls < posts {
 				t.Errorf("%d of %d calls have begun", calls, posts)
@@ -176,7 +176,7 @@ func TestAFunctionChangesItsFormAtARestart(t *testing.T) {
 				j.awaitRecords("answers", len(j.kafka.ReadCommitted("answers"))+100)
 				// The events of held keys wait in the state instead.
 				hasInFlight := func() bool { return name == "held keys" || j.inFlight() > 0 }
-				j.await("in-flight records", func(admin.Status) bool { return hasInFlight() })
+				j.await("in-flight records", func(jobstatus.Status) bool { return hasInFlight() })
 				j.kill()
 				if !hasInFlight() {
 					t.Error("the checkpoint has no in-flight records")
@@ -254,7 +254,7 @@ func TestAStopCancelsTheContextOfAnAsyncFunction(t *testing.T) {
 		}
 		j.ask(backlog(1)...)
 		j.start()
-		j.await("a call", func(admin.Status) bool { return j.calls.Load() > 0 })
+		j.await("a call", func(jobstatus.Status) bool { return j.calls.Load() > 0 })
 		j.kill()
 		if err := <-causes; !errors.Is(err, context.Canceled) {
 			t.Errorf("the context has ended with: %v", err)
@@ -283,7 +283,7 @@ func TestAnAsyncFunctionThatIgnoresItsContextIsAwaited(t *testing.T) {
 			}
 			return nil
 		}
-		warns := func(s admin.Status) bool {
+		warns := func(s jobstatus.Status) bool {
 			return slices.ContainsFunc(s.Warnings, func(w string) bool {
 				return strings.Contains(w, "Go function post ") && strings.Contains(w, "weir.WithAsyncFunc")
 			})
@@ -294,7 +294,7 @@ func TestAnAsyncFunctionThatIgnoresItsContextIsAwaited(t *testing.T) {
 		j.awaitRecords("answers", n-concurrency) // checkpoints pass
 		j.await("a warning", warns)
 		j.ask(backlog(n + 1)[breaks])
-		j.await("the failure", func(admin.Status) bool { return broken.Load() > 0 })
+		j.await("the failure", func(jobstatus.Status) bool { return broken.Load() > 0 })
 		if returned.Load() {
 			t.Fatal("the call has returned before the end of its attempt")
 		}

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/app/cli"
 	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/tests/virtual"
@@ -35,7 +35,7 @@ func TestASlowCallDoesNotHoldUpAQuietQueue(t *testing.T) {
 		}
 		j.ask(backlog(1)...)
 		j.start()
-		j.await("a call", func(admin.Status) bool { return began.Load() })
+		j.await("a call", func(jobstatus.Status) bool { return began.Load() })
 
 		j.ask(backlog(n)[1:]...)
 		time.Sleep(3 * time.Second)
@@ -59,7 +59,7 @@ func TestTimeoutsDoNotHoldUpABusyQueue(t *testing.T) {
 		}
 		j.ask(backlog(n)...)
 		j.start()
-		j.await("a call", func(admin.Status) bool { return j.calls.Load() > 0 })
+		j.await("a call", func(jobstatus.Status) bool { return j.calls.Load() > 0 })
 
 		time.Sleep(32 * time.Second)
 		if calls := j.calls.Load(); calls < n-100 { // some wait behind the two
@@ -87,7 +87,7 @@ func TestAnOutageInWhichAllCallsTimeOutMakesNoDeadLetters(t *testing.T) {
 		}
 		j.ask(backlog(n)...)
 		j.start()
-		j.await("some calls", func(admin.Status) bool { return j.calls.Load() > 100 })
+		j.await("some calls", func(jobstatus.Status) bool { return j.calls.Load() > 100 })
 
 		down.Store(true)
 		time.Sleep(2 * time.Minute)
@@ -113,7 +113,7 @@ func TestACallThatDoesNotReturnDoesNotProlongAStop(t *testing.T) {
 		}
 		j.ask(backlog(n)...)
 		j.start()
-		j.await("the call", func(admin.Status) bool { return stuck.Load() })
+		j.await("the call", func(jobstatus.Status) bool { return stuck.Load() })
 
 		j.running.Job.Stop()
 		select {

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/tests/virtual"
 )
 
@@ -59,7 +59,7 @@ func TestABrokenFunctionStillMakesRecordsWait(t *testing.T) {
 		j.produce(2000, false)
 		j.awaitOutage()
 		calls := j.function.calls.Load()
-		j.await("further tries", func(admin.Status) bool { return j.function.calls.Load() > calls+16 })
+		j.await("further tries", func(jobstatus.Status) bool { return j.function.calls.Load() > calls+16 })
 		j.stop()
 
 		dead := len(j.kafka.ReadCommitted("dead"))

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/contracts/consent"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/virtual"
@@ -274,7 +274,7 @@ func testARefusedEditIsAlsoRefusedInTwoStepsWhileTheRecordsWait(t *testing.T) {
 	j.edit(strings.Replace(filtered, "twice", "doubled", 1))
 	j.function.limit.Store(noLimit)
 	j.start()
-	j.await("each record in one output", func(admin.Status) bool {
+	j.await("each record in one output", func(jobstatus.Status) bool {
 		return len(j.kafka.ReadCommitted("answers"))+len(j.kafka.ReadCommitted("copies")) == total
 	})
 }
@@ -286,7 +286,7 @@ func TestOnlyWaitingRecordsThatKafkaHasDeletedAreLost(t *testing.T) {
 		j.produce(10, false)
 		j.edit(oldSQL)
 		j.start()
-		j.await("a checkpoint with all records", func(admin.Status) bool { return j.inFlight() == 10 })
+		j.await("a checkpoint with all records", func(jobstatus.Status) bool { return j.inFlight() == 10 })
 		j.stop()
 
 		must(t, j.kafka.DeleteRecords("asks", 0, 3))
@@ -300,7 +300,7 @@ func TestOnlyWaitingRecordsThatKafkaHasDeletedAreLost(t *testing.T) {
 		j.function.limit.Store(noLimit)
 		j.start()
 		j.awaitRecords("answers", 7)
-		j.await("the damage", func(s admin.Status) bool {
+		j.await("the damage", func(s jobstatus.Status) bool {
 			return len(s.Damage) == 1 && strings.Contains(s.Damage[0].Text, "dropped in-flight records (3)")
 		})
 	})
@@ -313,7 +313,7 @@ func TestWaitingRecordsAreNotReadFromARecreatedTopic(t *testing.T) {
 		j.produce(4, false)
 		j.edit(oldSQL)
 		j.start()
-		j.await("a checkpoint with all records", func(admin.Status) bool { return j.inFlight() == 4 })
+		j.await("a checkpoint with all records", func(jobstatus.Status) bool { return j.inFlight() == 4 })
 		j.stop()
 
 		j.kafka.Endpoint.DeleteTopic("asks")
@@ -321,7 +321,7 @@ func TestWaitingRecordsAreNotReadFromARecreatedTopic(t *testing.T) {
 		j.produce(4, false)
 		j.settings.AcceptLoss = []string{consent.Replaced("asks", j.kafka.TopicInfo("asks").TopicID)}
 		j.start()
-		j.await("the records of both topics", func(admin.Status) bool { return j.inFlight() == 8 })
+		j.await("the records of both topics", func(jobstatus.Status) bool { return j.inFlight() == 8 })
 		j.stop()
 
 		j.edit(newSQL)

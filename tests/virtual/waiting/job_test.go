@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/virtual"
@@ -95,7 +95,7 @@ func (j *job) start() { j.running = rig.Start(j.t, j.settings) }
 func (j *job) kill()  { j.t.Log("killed:", j.running.Kill()) }
 func (j *job) stop()  { must(j.t, j.running.Stop()) }
 
-func (j *job) await(what string, holds func(admin.Status) bool) {
+func (j *job) await(what string, holds func(jobstatus.Status) bool) {
 	j.t.Helper()
 	must(j.t, rig.Poll{Within: time.Minute, Every: 50 * time.Millisecond}.Until(func() error {
 		if j.running.Ended() {
@@ -110,7 +110,7 @@ func (j *job) await(what string, holds func(admin.Status) bool) {
 
 func (j *job) awaitRecords(topic string, n int) {
 	j.t.Helper()
-	j.await(fmt.Sprint(n, " records in ", topic), func(admin.Status) bool {
+	j.await(fmt.Sprint(n, " records in ", topic), func(jobstatus.Status) bool {
 		return len(j.kafka.ReadCommitted(topic)) >= n
 	})
 }
@@ -118,9 +118,9 @@ func (j *job) awaitRecords(topic string, n int) {
 // awaitOutage returns once the status has an outage, and a checkpoint has waiting records.
 func (j *job) awaitOutage() {
 	j.t.Helper()
-	j.await("an outage", func(s admin.Status) bool {
+	j.await("an outage", func(s jobstatus.Status) bool {
 		return s.Checkpoints.Committed != nil && j.inFlight() > 0 &&
-			slices.ContainsFunc(s.Services, func(s admin.Service) bool { return len(s.Outages) > 0 })
+			slices.ContainsFunc(s.Services, func(s jobstatus.Service) bool { return len(s.Outages) > 0 })
 	})
 }
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/virtual"
 )
@@ -43,7 +43,7 @@ func TestTheErrorOfAMergedRowNamesItsFirstCause(t *testing.T) {
 			} else {
 				instances = j.startCluster(size)
 			}
-			instances[0].await("the start", func(s admin.Status) bool { return s.State == admin.Running })
+			instances[0].await("the start", func(s jobstatus.Status) bool { return s.State == jobstatus.Running })
 
 			j.producePrices(shop, 5, 0, 7)
 
@@ -65,9 +65,9 @@ func TestAStopNeverFailsOnAMergedRowWithoutNamingItsCause(t *testing.T) {
 		j.settings.Checkpoint.Alignment.Timeout = 0
 		j.settings.Checkpoint.Interval = 20 * time.Second
 		j.start()
-		j.await("a checkpoint", func(s admin.Status) bool { return s.Checkpoints.Committed != nil })
+		j.await("a checkpoint", func(s jobstatus.Status) bool { return s.Checkpoints.Committed != nil })
 		j.producePrices(1, 5, 0, 7)
-		j.await("the records", func(s admin.Status) bool {
+		j.await("the records", func(s jobstatus.Status) bool {
 			var read int64
 			for _, subtask := range s.Subtasks {
 				read += subtask.RecordsIn

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/virtual"
@@ -21,7 +21,7 @@ INSERT INTO total SELECT 1, COUNT(*), SUM(y) FROM (SELECT twice(x) AS y FROM ask
 // tells whether that checkpoint is settled.
 func (j *job) awaitSettled(records int64, itself bool) {
 	j.t.Helper()
-	j.await("the positions of the results", func(s admin.Status) bool {
+	j.await("the positions of the results", func(s jobstatus.Status) bool {
 		m, err := sidecar.LastCommitted(j.t.Context(), j.settings, j.catalog())
 		if err != nil || s.Checkpoints.Committed == nil {
 			return false
@@ -62,8 +62,8 @@ func TestAnOutageHoldsHalfOfAChangeThroughRestarts(t *testing.T) {
 }
 
 func (j *job) awaitHeldRows() {
-	j.await("a notice", func(s admin.Status) bool {
-		return slices.ContainsFunc(s.Notices, func(n admin.Notice) bool { return n.Cause == "unsettled_held" })
+	j.await("a notice", func(s jobstatus.Status) bool {
+		return slices.ContainsFunc(s.Notices, func(n jobstatus.Notice) bool { return n.Cause == "unsettled_held" })
 	})
 }
 

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/app/cli"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/virtual"
@@ -43,7 +43,7 @@ func TestTheRemedyOfARefusedEditWorksForASlowFunction(t *testing.T) {
 		j.load("job.yaml", after)
 		must(t, j.plan())
 		j.start()
-		j.await("a commit", func(s admin.Status) bool { return s.Checkpoints.Committed != nil })
+		j.await("a commit", func(s jobstatus.Status) bool { return s.Checkpoints.Committed != nil })
 		j.wantPosts(n, 1)
 	})
 }
@@ -139,7 +139,7 @@ func TestAStopThatCannotStoreTheWaitingRecordsLosesNone(t *testing.T) {
 		j.settings.Checkpoint.Interval = time.Minute
 		j.askLists(rows)
 		j.start()
-		j.await("a call", func(admin.Status) bool { return j.calls.Load() > 0 })
+		j.await("a call", func(jobstatus.Status) bool { return j.calls.Load() > 0 })
 		if err := j.running.Stop(); err == nil || j.inFlight() > 0 {
 			t.Fatalf("the stop has stored %d records, and returned: %v", j.inFlight(), err)
 		}

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir"
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/tests/kafkatest"
@@ -132,7 +132,7 @@ func (j slowJob) wantCommits() {
 	committed := func() int64 { return int64(len(j.kafka.ReadCommitted("answers"))) }
 	before := committed()
 	j.calls.Store(0)
-	j.await("a call", func(admin.Status) bool { return j.calls.Load() > 0 })
+	j.await("a call", func(jobstatus.Status) bool { return j.calls.Load() > 0 })
 
 	for range 30 * time.Second / commitWithin {
 		calls := j.calls.Load()
@@ -350,7 +350,7 @@ func TestAFastFunctionLeavesNoRecordsInFlight(t *testing.T) {
 		j.delay.Store(int64(time.Millisecond))
 		j.ask(backlog(posts)...)
 		j.start()
-		j.await("all results", func(s admin.Status) bool {
+		j.await("all results", func(s jobstatus.Status) bool {
 			if s.Checkpoints.InFlightBytes > 0 {
 				t.Fatalf("a checkpoint has %d bytes in flight", s.Checkpoints.InFlightBytes)
 			}
@@ -370,7 +370,7 @@ func TestAFunctionThatDoesNotReturnIsNamed(t *testing.T) {
 			j.ask(closedBacklog(1)...)
 			j.start()
 			named := "Go function " + function + " "
-			j.await("a warning", func(s admin.Status) bool {
+			j.await("a warning", func(s jobstatus.Status) bool {
 				return slices.ContainsFunc(s.Warnings, func(w string) bool { return strings.Contains(w, named) })
 			})
 
@@ -399,7 +399,7 @@ func TestALongBacklogStaysInKafkaWhileAFunctionIsSlow(t *testing.T) {
 			j.ask(backlog(150 * posts)...)
 			j.start()
 			for range 10 {
-				j.await("a commit", func(s admin.Status) bool { return s.Checkpoints.Committed != nil })
+				j.await("a commit", func(s jobstatus.Status) bool { return s.Checkpoints.Committed != nil })
 				time.Sleep(30 * time.Second)
 			}
 			if s := j.running.Status(); s.Attempt != 1 || s.Checkpoints.InFlightBytes > 1<<20 {

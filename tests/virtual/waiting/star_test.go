@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/virtual"
 )
@@ -35,7 +35,7 @@ func (j *job) upsert(topic string, n int, members func(id int) string) {
 // awaitRows waits until a topic has the given number of rows, all with the same n.
 func (j *job) awaitRows(topic string, rows, n int) {
 	j.t.Helper()
-	j.await(fmt.Sprint(rows, " rows with ", n, " in ", topic), func(admin.Status) bool {
+	j.await(fmt.Sprint(rows, " rows with ", n, " in ", topic), func(jobstatus.Status) bool {
 		last := map[string]string{}
 		for _, r := range j.kafka.ReadCommitted(topic) {
 			last[string(r.Key)] = string(r.Value)
@@ -67,7 +67,7 @@ func withN(n int) func(int) string { return func(int) string { return fmt.Sprint
 
 // storesFirstResults reports whether the joins run as a chain.
 func (j *job) storesFirstResults() bool {
-	return slices.ContainsFunc(j.running.Status().States, func(s admin.OperatorState) bool {
+	return slices.ContainsFunc(j.running.Status().States, func(s jobstatus.OperatorState) bool {
 		return s.Operator == "sold-join-s.rows"
 	})
 }
@@ -144,9 +144,9 @@ func TestAnEditEndsAStarThatDropsMostRows(t *testing.T) {
 	}
 }
 
-func starNotice(s admin.Status) (n admin.Notice) {
+func starNotice(s jobstatus.Status) (n jobstatus.Notice) {
 	all := s.ExplainedNotices(false)
-	if i := slices.IndexFunc(all, func(n admin.Notice) bool { return n.Cause == "star_unmatched" }); i >= 0 {
+	if i := slices.IndexFunc(all, func(n jobstatus.Notice) bool { return n.Cause == "star_unmatched" }); i >= 0 {
 		return all[i]
 	}
 	return n
@@ -170,7 +170,7 @@ func TestAStarThatDropsMostRowsGivesAdviceThatWorks(t *testing.T) {
 			t.Errorf("while the shops load, the job says: %s", n.Text)
 		}
 
-		isReported := func(s admin.Status) bool { return starNotice(s).Count >= items-perShop*shops }
+		isReported := func(s jobstatus.Status) bool { return starNotice(s).Count >= items-perShop*shops }
 		j.await("the notice", isReported)
 		if n := starNotice(j.running.Status()); n.Warning || !strings.Contains(n.Text, advice) {
 			t.Errorf("the notice is %+v", n)
@@ -180,7 +180,7 @@ func TestAStarThatDropsMostRowsGivesAdviceThatWorks(t *testing.T) {
 		j.start()
 		moved := func(id int) string { return fmt.Sprintf(`"shop":%d,"maker":%d`, id/perShop, (id+1)%7) }
 		j.upsert("items", items, moved)
-		j.await("the notice after a restart", func(s admin.Status) bool {
+		j.await("the notice after a restart", func(s jobstatus.Status) bool {
 			j.upsert("items", 1, moved) // a job without traffic has no barriers
 			return isReported(s)
 		})

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/virtual"
 )
@@ -31,7 +31,7 @@ func testTheStatusCountsTheRecordsThatWaitForATTL(t *testing.T) {
 	j.kafka.Transactional("open").Begin().Write("copies", unfinished)
 
 	j.start()
-	j.await("the backlog in the status", func(s admin.Status) bool {
-		return slices.ContainsFunc(s.Operators, func(o admin.Operator) bool { return o.WaitingForTTL == 20 })
+	j.await("the backlog in the status", func(s jobstatus.Status) bool {
+		return slices.ContainsFunc(s.Operators, func(o jobstatus.Operator) bool { return o.WaitingForTTL == 20 })
 	})
 }

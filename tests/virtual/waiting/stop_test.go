@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/tests/virtual"
 )
 
@@ -34,7 +34,7 @@ func TestAStopKeepsTheRecordsOfACallThatHangs(t *testing.T) {
 		j.settings.Timeouts.Shutdown = 8 * time.Second
 		j.settings.Checkpoint.Alignment.Timeout = time.Hour
 		j.start()
-		j.await("a barrier behind a call", func(s admin.Status) bool {
+		j.await("a barrier behind a call", func(s jobstatus.Status) bool {
 			return j.function.calls.Load() > 0 && len(s.Checkpoints.InProgress) > 0
 		})
 		j.stop()

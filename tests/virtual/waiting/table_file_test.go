@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/tests/virtual"
 )
 
@@ -39,7 +39,7 @@ func TestATableFileIsReloadedDuringTheBacklogOfASlowFunction(t *testing.T) {
 		j.awaitRecords("answers", 1)
 
 		j.writeNotes("newer")
-		j.await("a row of the new file", func(admin.Status) bool {
+		j.await("a row of the new file", func(jobstatus.Status) bool {
 			rows := answersOf(t, j.kafka.ReadCommitted("answers"))
 			return slices.ContainsFunc(rows, func(a answer) bool { return a.Note == "newer" })
 		})

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/virtual"
@@ -108,8 +108,8 @@ func TestALookupFindsARowThatIsDeletedJustAfterItsRecord(t *testing.T) {
 	}
 }
 
-func hasTimedOut(s admin.Status) bool {
-	return slices.ContainsFunc(s.Notices, func(n admin.Notice) bool { return n.Cause == "table_behind" })
+func hasTimedOut(s jobstatus.Status) bool {
+	return slices.ContainsFunc(s.Notices, func(n jobstatus.Notice) bool { return n.Cause == "table_behind" })
 }
 
 func TestALookupDoesNotWaitForAnOpenTransaction(t *testing.T) {

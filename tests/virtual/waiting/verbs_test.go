@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir"
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/tests/virtual"
 )
 
@@ -69,7 +69,7 @@ func TestTheRecordsOfCallAndProcessAreReadAgainAfterEachOfTwoEdits(t *testing.T)
 			j.load("job.yaml", doubling(step, "new"))
 			j.settings.Subtasks = 3
 			j.start()
-			j.await("the start", func(s admin.Status) bool { return s.State == admin.Running })
+			j.await("the start", func(s jobstatus.Status) bool { return s.State == jobstatus.Running })
 			j.kill()
 
 			j.finish()

@@ -51,7 +51,7 @@ func (e *Event) BeginsSnapshot() bool {
 // scan.
 func (e *Event) After(columns *lazyjson.Finder, row []byte, values [][]byte) error {
 	isConverted := func(name string) bool { return e.converter.field(name) != nil }
-	if !e.copied || slices.ContainsFunc(lazyjson.NamesOf(columns), isConverted) {
+	if !e.copied || slices.ContainsFunc(columns.Names(), isConverted) {
 		return columns.Fields(row, values)
 	}
 	return e.reader.columns.Fields(columns, e.reader.members[afterMember], values)
@@ -68,7 +68,7 @@ func (e *Event) Before(columns *lazyjson.Finder, values [][]byte) error {
 		return err
 	}
 
-	for i, name := range lazyjson.NamesOf(columns) {
+	for i, name := range columns.Names() {
 		c := e.converter.field(name)
 		switch {
 		case values[i] == nil || IsPlaceholder(values[i]):

@@ -1,6 +1,4 @@
-// Package s3store is the checkpoint store in an S3 bucket. Package checkpoint exports its types
-// under the same names, so their fields and methods are public API. Operations that only Weir
-// needs, such as Versioned, are therefore functions and not methods. The type Bucket uses the same
+// Package s3store is the checkpoint store in an S3 bucket. The type Bucket uses the same
 // client to write the files of a sink.
 package s3store
 

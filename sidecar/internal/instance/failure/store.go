@@ -9,6 +9,8 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/remote/store/cloudstore"
+	"github.com/weirstream/weir/internal/remote/store/kafkastore"
+	"github.com/weirstream/weir/internal/remote/store/s3store"
 	"github.com/weirstream/weir/sidecar/internal/instance/osprocess"
 	"github.com/weirstream/weir/statestore"
 )
@@ -53,7 +55,7 @@ func (e *StoreError) Final() bool {
 
 // OfStoreServer reports whether err comes from the bucket or the Kafka topic of a store.
 func OfStoreServer(err error) bool {
-	return errors.As(err, new(*checkpoint.S3Error)) || errors.As(err, new(*checkpoint.KafkaError)) ||
+	return errors.As(err, new(*s3store.S3Error)) || errors.As(err, new(*kafkastore.Error)) ||
 		errors.As(err, new(*cloudstore.Error))
 }
 
@@ -63,8 +65,8 @@ func StoreUnavailable(err error) bool { return OfStoreServer(err) && !storeRefus
 // storeRefused reports whether the storage service or the Kafka broker of a store has rejected a
 // request in a way that a retry cannot fix.
 func storeRefused(err error) bool {
-	var bucket *checkpoint.S3Error
-	var topic *checkpoint.KafkaError
+	var bucket *s3store.S3Error
+	var topic *kafkastore.Error
 	var cloud *cloudstore.Error
 	return errors.As(err, &bucket) && bucket.Refused || errors.As(err, &topic) && topic.Refused ||
 		errors.As(err, &cloud) && cloud.Refused

@@ -1,5 +1,4 @@
 // Package settings defines the settings of an instance and the values derived from them.
 //
-// Package sidecar exports the types through aliases. Derived values are functions, because a method
-// would become part of the public API.
+// Package sidecar exports the types through aliases.
 package settings

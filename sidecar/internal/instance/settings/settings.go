@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/internal/remote/peer"
 	"github.com/weirstream/weir/internal/remote/secret"
 	"github.com/weirstream/weir/internal/remote/store/cloud"
+	"github.com/weirstream/weir/internal/remote/store/s3store"
 	"github.com/weirstream/weir/internal/remote/tracing"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore"
@@ -54,7 +55,7 @@ type Settings struct {
 	Savepoints SavepointSchedule
 	State      State
 	// S3 tells how sinks with files reach their buckets. Its Bucket and Prefix are not used.
-	S3 checkpoint.S3Options
+	S3 s3store.S3Options
 	// Cloud tells how they reach those of Google and Azure.
 	Cloud cloud.Access
 	// Memory is the memory limit of the instance in bytes, or 0 for none.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/record"
 )
 
@@ -17,10 +18,10 @@ const historyLength = 60
 type history struct {
 	mu sync.Mutex
 	// open has the checkpoints of one attempt that are not committed yet.
-	open    map[record.CheckpointID]admin.PastCheckpoint
+	open    map[record.CheckpointID]jobstatus.PastCheckpoint
 	attempt record.Attempt
 	// past has the latest committed checkpoints, oldest first.
-	past []admin.PastCheckpoint
+	past []jobstatus.PastCheckpoint
 }
 
 // NotePhase records the duration of a phase of checkpoint n. PhaseTotal completes the checkpoint.
@@ -34,7 +35,7 @@ func (h *history) note(attempt record.Attempt, n record.CheckpointID, phase admi
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.open == nil || h.attempt != attempt {
-		h.open, h.attempt = map[record.CheckpointID]admin.PastCheckpoint{}, attempt
+		h.open, h.attempt = map[record.CheckpointID]jobstatus.PastCheckpoint{}, attempt
 	}
 	c := h.open[n]
 	switch phase {
@@ -47,13 +48,13 @@ func (h *history) note(attempt record.Attempt, n record.CheckpointID, phase admi
 	case admin.PhaseTotal:
 		c.ID, c.Attempt, c.Time, c.TotalSeconds = int64(n), int64(attempt), time.Now(), seconds
 		h.past = append(h.past[max(0, len(h.past)+1-historyLength):], c)
-		maps.DeleteFunc(h.open, func(id record.CheckpointID, _ admin.PastCheckpoint) bool { return id <= n })
+		maps.DeleteFunc(h.open, func(id record.CheckpointID, _ jobstatus.PastCheckpoint) bool { return id <= n })
 		return
 	}
 	h.open[n] = c
 }
 
-func (h *history) list() []admin.PastCheckpoint {
+func (h *history) list() []jobstatus.PastCheckpoint {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return slices.Clone(h.past)

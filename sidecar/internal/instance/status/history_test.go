@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/record"
 )
 
@@ -19,14 +20,14 @@ func TestHistoryIsBoundedAndForgetsAbortedCheckpoints(t *testing.T) {
 		tracker.NotePhase(n, admin.PhaseCommit, 2*time.Second)
 		tracker.NotePhase(n, admin.PhaseTotal, 200*time.Second)
 	}
-	var s admin.Status
+	var s jobstatus.Status
 	tracker.Fill(&s)
 	past := s.Checkpoints.History
 	if len(past) != historyLength || past[0].ID != 101-historyLength || len(tracker.history.open) != 1 {
 		t.Fatalf("%d are open, and the history is %+v", len(tracker.history.open), past)
 	}
 	last := past[historyLength-1]
-	if want := (admin.PastCheckpoint{
+	if want := (jobstatus.PastCheckpoint{
 		ID: 100, Attempt: 2, Time: last.Time, BarrierSeconds: 100, CommitSeconds: 2, TotalSeconds: 200,
 	}); last != want {
 		t.Errorf("got %+v, want %+v", last, want)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/base/progress"
+	"github.com/weirstream/weir/internal/remote/store/kafkastore"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
@@ -26,7 +27,7 @@ func Open(ctx context.Context, s *settings.Settings) (*checkpoint.Catalog, error
 	if err != nil {
 		return nil, storeError(err)
 	}
-	if topic, ok := store.(*checkpoint.Kafka); ok {
+	if topic, ok := store.(*kafkastore.Store); ok {
 		for _, warning := range topic.Report().Warnings {
 			s.Logger.Warn(warning)
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/remote/store/s3store"
 	"github.com/weirstream/weir/internal/report/seldom"
 	"github.com/weirstream/weir/record"
 )
@@ -36,9 +37,9 @@ func TestARestoreOutlivesAnOutageOfTheStore(t *testing.T) {
 		fails  bool
 		atOnce bool
 	}{
-		"a minute":             {time.Minute, &checkpoint.S3Error{Cause: errors.New("503")}, false, false},
-		"an hour":              {time.Hour, &checkpoint.S3Error{Cause: errors.New("503")}, true, false},
-		"a right that is gone": {time.Minute, &checkpoint.S3Error{Refused: true, Cause: errors.New("403")}, true, true},
+		"a minute":             {time.Minute, &s3store.S3Error{Cause: errors.New("503")}, false, false},
+		"an hour":              {time.Hour, &s3store.S3Error{Cause: errors.New("503")}, true, false},
+		"a right that is gone": {time.Minute, &s3store.S3Error{Refused: true, Cause: errors.New("403")}, true, true},
 		"a file that is gone":  {time.Minute, &checkpoint.CorruptError{File: "a"}, true, true},
 		"none":                 {-time.Second, nil, false, true},
 	} {

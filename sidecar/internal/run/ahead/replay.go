@@ -20,6 +20,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
@@ -99,7 +100,7 @@ func (r *Replay) open(ctx context.Context, last *checkpoint.Manifest) (err error
 	s := localSettings(r.opts.Settings, r.scratch, last)
 	r.env = worker.Env{
 		Settings: s, Writes: storeio.NewWrites(s), Metrics: admin.NewMetrics(), Status: status.NewTracker(s.Logger),
-		JobStatus: func() admin.Status { return admin.Status{} }, Bystander: r.outputs,
+		JobStatus: func() jobstatus.Status { return jobstatus.Status{} }, Bystander: r.outputs,
 	}
 	if r.env.Lease, err = statedir.TakeLease(s); err != nil {
 		return err

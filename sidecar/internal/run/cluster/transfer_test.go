@@ -34,6 +34,7 @@ type testInstance struct {
 // peersView shows only how an instance and the others get along.
 type peersView struct{ node *Node }
 
+func (v *peersView) Brief() jobstatus.Status  { return v.Status() }
 func (v *peersView) Own() jobstatus.Status    { return jobstatus.Status{Peers: v.node.Peers(false)} }
 func (v *peersView) Status() jobstatus.Status { return v.Own() }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/broker/topiclimits"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/failpoint"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/control"
@@ -40,7 +41,7 @@ type Env struct {
 	Metrics *admin.Metrics
 	Status  *status.Tracker
 	// JobStatus returns the status of the whole job, as far as this instance knows of the others.
-	JobStatus func() admin.Status
+	JobStatus func() jobstatus.Status
 	// Bystander is nil in the job itself.
 	Bystander Bystander
 }
@@ -96,7 +97,7 @@ func (h *Host) Local(links Links) Worker { return &local{host: h, links: links} 
 // Join restores the subtasks of an attempt that another instance coordinates. The caller closes the
 // result, also after an error.
 func (h *Host) Join(ctx context.Context, d control.Deploy, links Links, report Reporter) (*Deployment, error) {
-	h.env.Status.SetState(admin.Recovering, "")
+	h.env.Status.SetState(jobstatus.Recovering, "")
 	h.env.Status.SetAttempt(d.Attempt, time.Now())
 	h.env.Writes.Reset() // forget the failing writes of the previous attempt
 	h.env.Status.SetAssignment(d.Members, d.Subtasks)

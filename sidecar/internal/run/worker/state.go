@@ -18,6 +18,7 @@ import (
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // states opens and holds the keyed state of an attempt: one store for each keyed operator and subtask.
@@ -355,7 +356,7 @@ func (s *states) close() {
 }
 
 // Table implements task.State.
-func (o *operatorState) Table(name string) (topology.Table, error) {
+func (o *operatorState) Table(name string) (verb.Table, error) {
 	return o.Store.Table(name)
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/remote/store/s3store"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 )
 
@@ -54,7 +55,7 @@ func (s *stores) catalog(
 	defer cancel()
 	store, err := checkpoint.Open(ctx, l, set.Logger)
 	// Open can return a client for S3 together with an error.
-	if bucket, ok := store.(*checkpoint.S3); ok && err != nil {
+	if bucket, ok := store.(*s3store.S3); ok && err != nil {
 		bucket.Close()
 	}
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 	"github.com/weirstream/weir/internal/tool/memstate"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/task"
-	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // memory is state whose only method is Table.
@@ -25,7 +25,7 @@ type memory struct {
 	tables map[string]*memstate.Table
 }
 
-func (m memory) Table(name string) (topology.Table, error) {
+func (m memory) Table(name string) (verb.Table, error) {
 	if m.tables[name] == nil {
 		m.tables[name] = memstate.NewTable()
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // StateName returns the name under which checkpoints have the entries of a topic.
@@ -85,7 +86,7 @@ type Corrector struct {
 type topic struct {
 	Output
 	horizon        horizon
-	entries, lists topology.Table
+	entries, lists verb.Table
 	// catchesUp is Options.CatchesUp. feedsDatabase is true for a topic in Options.Databases.
 	catchesUp, feedsDatabase bool
 	// partitions has nil for the partitions of other subtasks.

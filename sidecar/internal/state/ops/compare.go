@@ -19,6 +19,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
 	"github.com/weirstream/weir/sidecar/internal/topics/seek"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // This file tells a user what a start would do with stored state: which operators are kept,
@@ -140,11 +141,11 @@ func (c *Comparison) tryEntries(
 	}
 
 	for _, obstacle := range entries.Try(ctx, s, list) {
-		change := topology.Change{Operator: obstacle.Operator, Fate: topology.Incompatible, Reason: obstacle.Err.Error()}
+		change := topology.Change{Operator: obstacle.Operator, Fate: verb.Incompatible, Reason: obstacle.Err.Error()}
 		if obstacle.Refused {
 			c.refuse(obstacle.Err)
 		} else {
-			change.Fate, change.Warning = topology.Migrated, true
+			change.Fate, change.Warning = verb.Migrated, true
 			change.Reason = "the start may be refused: " + change.Reason
 		}
 		c.Changes = append(c.Changes, change)

@@ -6,6 +6,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // DeliveryOf returns the name under which --drop-state gives up the undelivered records of a topic.
@@ -21,9 +22,9 @@ func CursorTransitions(s *settings.Settings, cursors []record.Position) (list []
 	for _, sink := range s.Graph.Delivering() {
 		seen[sink.Topic] = true
 		if slices.ContainsFunc(cursors, func(c record.Position) bool { return c.Topic == sink.Topic }) {
-			list = append(list, delivery(sink.Topic, topology.Kept, "delivery continues at the stored cursors"))
+			list = append(list, delivery(sink.Topic, verb.Kept, "delivery continues at the stored cursors"))
 		} else {
-			list = append(list, delivery(sink.Topic, topology.New, "delivery starts at the end of the topic"))
+			list = append(list, delivery(sink.Topic, verb.New, "delivery starts at the end of the topic"))
 		}
 	}
 	for _, c := range cursors {
@@ -34,15 +35,15 @@ func CursorTransitions(s *settings.Settings, cursors []record.Position) (list []
 	return list
 }
 
-func delivery(topic string, fate topology.Fate, reason string) topology.Transition {
+func delivery(topic string, fate verb.Fate, reason string) topology.Transition {
 	name := DeliveryOf(topic)
-	change := topology.Change{Operator: name, Fate: fate, Reason: reason, Loses: fate == topology.Dropped}
+	change := topology.Change{Operator: name, Fate: fate, Reason: reason, Loses: fate == verb.Dropped}
 	return topology.Transition{To: name, Changes: []topology.Change{change}}
 }
 
 // lostDelivery is the transition of a topic that loses its destination.
 func lostDelivery(topic string) topology.Transition {
-	t := delivery(topic, topology.Dropped, "the topic loses its destination, which may not have all of its records yet")
+	t := delivery(topic, verb.Dropped, "the topic loses its destination, which may not have all of its records yet")
 	t.Remedy = "first pause the input, let the job run with that sink until the sink has no lag, and stop the job " +
 		"gracefully; or, if the sink stays, keep its topic " + topic + " with the option topic"
 	return t

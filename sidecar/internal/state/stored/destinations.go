@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // DestinationTopics returns the topics whose destinations store their own cursors.
@@ -28,7 +29,7 @@ func AbandonedTopics(before, now *topology.Graph) (warnings []topology.Change) {
 		}
 		if !slices.ContainsFunc(now.ReadingBack(), continues) {
 			warnings = append(warnings, topology.Change{
-				Operator: DeliveryOf(sink.Topic), Fate: topology.Dropped, Warning: true,
+				Operator: DeliveryOf(sink.Topic), Fate: verb.Dropped, Warning: true,
 				Reason: "topic " + sink.Topic + " loses its destination, so the start is refused unless that has all records",
 			})
 		}

@@ -6,6 +6,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // --drop-state and --accept-nulls take the name of an operator, or of a view in a SQL script. This
@@ -50,7 +51,7 @@ func flagsFor(s *settings.Settings, list []topology.Transition) settings.Restore
 // also reset a step that is migrated or renamed.
 func dropName(s *settings.Settings, list []topology.Transition, step string) string {
 	names := topology.ComparedNames(s.Graph, list)
-	migrated := func(c topology.Change) bool { return c.Fate == topology.Migrated || c.Field != "" }
+	migrated := func(c topology.Change) bool { return c.Fate == verb.Migrated || c.Field != "" }
 	for _, t := range list {
 		// Only a step that would otherwise keep its state can be harmed. Skip the new and the
 		// removed ones, those that lose state anyway, and those that the step's own name covers.

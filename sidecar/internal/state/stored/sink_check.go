@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/internal/topics/outputs"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // An edit of a sink can harm the results that are in its topic already. If the topic loses its
@@ -147,7 +148,7 @@ func FormerKeys(topics []string) (list []topology.Transition) {
 		list = append(list, topology.Transition{
 			To: name, Remedy: "deploy it with weir rebuild, which deletes the former keys; or write to a new topic",
 			Changes: []topology.Change{{
-				Operator: name, Fate: topology.Incompatible, Loses: true,
+				Operator: name, Fate: verb.Incompatible, Loses: true,
 				Reason: "the keys of the topic change, so each of its rows would also stay under its former key",
 			}},
 		})

@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/mutablenotes"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // The start of a source applies only until it has stored offsets. A user who changes it later may
@@ -68,7 +69,7 @@ func (s Starts) Ignored(g *topology.Graph, positions []record.Position) (changes
 			"stored offsets; weir rebuild computes the state again from the earliest offsets or a fixed time; "+
 			"otherwise give the job a new name, or keep the state and use --seek",
 			name, duration.Shorten(cmp.Or(now[name], topology.Start{}.String())))
-		changes = append(changes, topology.Change{Operator: name, Fate: topology.Kept, Warning: true, Reason: reason})
+		changes = append(changes, topology.Change{Operator: name, Fate: verb.Kept, Warning: true, Reason: reason})
 	}
 	return changes
 }

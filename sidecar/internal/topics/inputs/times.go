@@ -8,12 +8,13 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // timeReader runs the steps of a source up to the one that assigns event times.
 type timeReader struct {
 	source int32
-	steps  []topology.Operator
+	steps  []verb.Operator
 	// waker is signaled when a step that waits for a schema may continue.
 	waker task.Waker
 	batch record.Batch
@@ -83,7 +84,7 @@ func (t *timeReader) read(ctx context.Context, in *scan.Record) (int64, error) {
 }
 
 // process passes the batch through a step, once that step has the schemas that it needs.
-func (t *timeReader) process(ctx context.Context, step topology.Operator) error {
+func (t *timeReader) process(ctx context.Context, step verb.Operator) error {
 	gate, gated := step.(topology.Gated)
 	for gated && !gate.Ready(t.batch.Records) {
 		select {

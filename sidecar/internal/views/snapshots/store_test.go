@@ -12,6 +12,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/remote/store/kafkastore"
 	"github.com/weirstream/weir/tests/kafkatest"
 )
 
@@ -22,7 +23,7 @@ func TestViewsShareTheBudget(t *testing.T) {
 	brokers := kafka.Options{Brokers: kafkatest.Fake(t, kfake.NumBrokers(1)).Brokers()}
 
 	for _, l := range []checkpoint.Location{
-		{Dir: t.TempDir()}, {Kafka: &checkpoint.KafkaOptions{Topic: "store", Connection: brokers}},
+		{Dir: t.TempDir()}, {Kafka: &kafkastore.Options{Topic: "store", Connection: brokers}},
 	} {
 		files, err := checkpoint.Open(t.Context(), l, slog.New(slog.DiscardHandler))
 		check(t, err)

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/tests/ports"
 	"github.com/weirstream/weir/tests/programs"
 )
@@ -42,8 +42,8 @@ func TestExactlyOnce(t *testing.T) {
 		run  func()
 	}{
 		{"start", s.start},
-		{"kill the coordinator", func() { s.killMember(admin.RoleCoordinator) }},
-		{"kill a worker", func() { s.killMember(admin.RoleWorker) }},
+		{"kill the coordinator", func() { s.killMember(jobstatus.RoleCoordinator) }},
+		{"kill a worker", func() { s.killMember(jobstatus.RoleWorker) }},
 		{"kill a service", s.killService},
 		{"end a service from inside", s.terminateService},
 		{"upgrade from a savepoint", s.upgrade},
@@ -71,11 +71,11 @@ func (s *stack) start() {
 	}
 }
 
-func (s *stack) killMember(role admin.Role) {
+func (s *stack) killMember(role jobstatus.Role) {
 	var victim string
 	programs.Until(s.t, "an instance as "+string(role), func() error {
 		status, err := s.working(members)
-		i := slices.IndexFunc(status.Members, func(m admin.Member) bool { return m.Role == role })
+		i := slices.IndexFunc(status.Members, func(m jobstatus.Member) bool { return m.Role == role })
 		if err != nil || i < 0 {
 			return cmp.Or(err, fmt.Errorf("the job has no %s", role))
 		}
@@ -147,7 +147,7 @@ func (s *stack) run(command ...string) string {
 	return out
 }
 
-func (s *stack) status(member string) (status admin.Status, err error) {
+func (s *stack) status(member string) (status jobstatus.Status, err error) {
 	client := http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
 	response, err := client.Get("http://" + s.published[member] + "/api/v1/job")
 	if err != nil {
@@ -160,7 +160,7 @@ func (s *stack) status(member string) (status admin.Status, err error) {
 
 // working returns the job's status. It fails unless exactly the given members run subtasks, all
 // their services answer, and the current attempt has committed.
-func (s *stack) working(want []string) (admin.Status, error) {
+func (s *stack) working(want []string) (jobstatus.Status, error) {
 	status, err := s.status(want[0])
 	if err != nil {
 		return status, err
@@ -174,8 +174,8 @@ func (s *stack) working(want []string) (admin.Status, error) {
 	slices.Sort(have)
 	last := status.Checkpoints.Committed
 	// An excluded member reports its outage too.
-	ofWanted := func(o admin.Outage) bool { return slices.Contains(want, o.Instance) }
-	if status.State != admin.Running || !slices.Equal(have, want) || last == nil || last.Restored ||
+	ofWanted := func(o jobstatus.Outage) bool { return slices.Contains(want, o.Instance) }
+	if status.State != jobstatus.Running || !slices.Equal(have, want) || last == nil || last.Restored ||
 		len(status.Services) != 1 || slices.ContainsFunc(status.Services[0].Outages, ofWanted) {
 		return status, fmt.Errorf("the job is %s (%s) on %v with the checkpoint %+v, expected new commits on %v",
 			status.State, status.Reason, have, last, want)

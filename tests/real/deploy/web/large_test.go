@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
 // largeJob has 1,000 partitions, edges that skip layers, and markup in all its messages.
@@ -23,36 +24,39 @@ type largeJob struct {
 	asked   atomic.Int64
 }
 
-func (j *largeJob) Own() admin.Status { return j.Status() }
+func (j *largeJob) Brief() jobstatus.Status { return j.Status() }
 
-func (j *largeJob) Status() admin.Status {
-	s := admin.Status{
-		Identity: admin.Identity{Job: "large", Instance: hostileKey}, State: admin.Running, Started: j.started,
-		Graph:    &admin.Graph{},
+func (j *largeJob) Own() jobstatus.Status { return j.Status() }
+
+func (j *largeJob) Status() jobstatus.Status {
+	s := jobstatus.Status{
+		Identity: jobstatus.Identity{Job: "large", Instance: hostileKey}, State: jobstatus.Running, Started: j.started,
+		Graph:    &jobstatus.Graph{},
 		Warnings: []string{hostileShop},
-		Services: []admin.Service{{Operator: "d", Outages: []admin.Outage{{Instance: "a", Error: hostileError}}}},
-		Incidents: admin.Incidents{
-			Failures: []admin.Failure{{Time: j.started, Attempt: 1, Cause: admin.CauseOperator, Error: hostileKey}},
+		Services: []jobstatus.Service{{Operator: "d", Outages: []jobstatus.Outage{{Instance: "a", Error: hostileError}}}},
+		Incidents: jobstatus.Incidents{
+			Failures: []jobstatus.Failure{{Time: j.started, Attempt: 1, Cause: jobstatus.CauseOperator, Error: hostileKey}},
 		},
 	}
 	asked := j.asked.Add(1)
 	for p := range int64(1000) {
-		s.Sources = append(s.Sources, admin.SourcePartition{
+		s.Sources = append(s.Sources, jobstatus.SourcePartition{
 			Source: "a", Topic: "in", Partition: int32(p), HighWatermark: p*p%977 + asked,
 		})
 	}
 	s.Sources[617].HighWatermark = 5000
 	for i, id := range "abcdefgh" {
-		n := admin.GraphNode{
-			ID: string(id), Name: fmt.Sprintf("%c_with_a_rather_long_name", id), Kind: admin.OperatorNode, Verb: "deduplicate",
+		n := jobstatus.GraphNode{
+			ID: string(id), Name: fmt.Sprintf("%c_with_a_rather_long_name", id), Kind: jobstatus.OperatorNode,
+			Verb: "deduplicate",
 		}
 		if i < 2 {
-			n.Kind, n.Verb = admin.SourceNode, ""
+			n.Kind, n.Verb = jobstatus.SourceNode, ""
 		}
 		s.Graph.Nodes = append(s.Graph.Nodes, n)
 	}
 	for _, e := range []string{"ac", "cd", "bd", "de", "ae", "cf", "eg", "fg", "ag", "dh"} {
-		s.Graph.Edges = append(s.Graph.Edges, admin.GraphEdge{From: e[:1], To: e[1:], Kind: admin.RecordEdge})
+		s.Graph.Edges = append(s.Graph.Edges, jobstatus.GraphEdge{From: e[:1], To: e[1:], Kind: jobstatus.RecordEdge})
 	}
 	return s
 }

@@ -45,7 +45,7 @@ func (c *compilation) sourceTable(path string, s written.SourceSpec, node *dag.S
 		disorder = node.Time.Disorder
 	}
 	graph, name := c.graph, node.Name
-	node.Rows = dag.RowsStage(node.Shape, func(ctx *verb.Context) (dag.Operator, error) {
+	node.Rows = dag.RowsStage(node.Shape, func(ctx *verb.Context) (verb.Operator, error) {
 		// This runs when a subtask starts, so the needs of the readers are known. Demand.History is
 		// false if only lookups read the table, and those need no sorting.
 		source := graph.Source(name)

@@ -20,17 +20,11 @@ import (
 //
 // ../doc.go defines "stamp", "due time", "backlog" and "lookup".
 
-// Operator is the running instance of one step in one subtask.
-type Operator = verb.Operator
-
-// Timed is an Operator that uses watermarks.
-type Timed = verb.Timed
-
 // Parted is an Operator with chunked output. Its results may be much larger than its input, as with
 // an aggregate that keeps long strings. Package task calls ProcessPart in place of Process if an
 // operator has it, which bounds the memory for the results of one batch.
 type Parted interface {
-	Operator
+	verb.Operator
 	// ProcessPart processes records only until the results reach about the given number of bytes.
 	// rest holds the unprocessed records, which must be processed before any others. Later changes
 	// to b.Records do not affect rest.
@@ -41,7 +35,7 @@ type Parted interface {
 // batch, as a decoder waits for a schema from the registry. Package task uses these methods only
 // for a step that the plan marks as Gated.
 type Gated interface {
-	Operator
+	verb.Operator
 	// Ready reports whether Process can take the records. It never blocks. After false, the operator
 	// calls OperatorContext.Wake when it is worth asking again.
 	Ready(records []record.Record) bool
@@ -55,7 +49,7 @@ type OperatorContext struct {
 	// Groups is the number of key groups of the job.
 	Groups int
 	// State opens the operator's keyed state. Names are unique within the operator.
-	State func(name string) (Table, error)
+	State func(name string) (verb.Table, error)
 	// Owns reports whether a key group belongs to the subtask.
 	Owns func(record.KeyGroup) bool
 	// Fronts is true if each watermark comes with a record.Front, which tells up to what time the
@@ -118,25 +112,22 @@ type OperatorContext struct {
 	// Remote is true if the subtask sends records to other instances. Pruning their columns first
 	// then saves network traffic; see marks.go.
 	Remote bool
-	// Scans lets steps share one scan of a JSON value. It may be nil, and is not public API.
+	// Scans lets steps share one scan of a JSON value. It may be nil.
 	Scans *scanshare.Table
-	// Cutoffs tells which windows have an incomplete input. It may be nil, and is not public API.
+	// Cutoffs tells which windows have an incomplete input. It may be nil.
 	Cutoffs cutoff.ByOperator
 
 	// setup is set by Configure.
 	setup StepSetup
 }
 
-// Table is keyed state of one operator in one subtask.
-type Table = verb.Table
-
 // Builder builds the operator of a step for one subtask.
-type Builder = func(OperatorContext) (Operator, error)
+type Builder = func(OperatorContext) (verb.Operator, error)
 
 // Configure returns a builder that first lets set fill in the StepSetup, which has the planner's
 // decisions for the step, and then calls build.
 func Configure(build Builder, set func(*StepSetup)) Builder {
-	return func(ctx OperatorContext) (Operator, error) {
+	return func(ctx OperatorContext) (verb.Operator, error) {
 		set(&ctx.setup)
 		return build(ctx)
 	}

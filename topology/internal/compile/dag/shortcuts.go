@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/skip"
 	"github.com/weirstream/weir/topology/internal/runtime/star"
 	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // A join with WHERE price > 100 need not store the cheaper orders. But its state then differs from
@@ -167,7 +168,7 @@ func (list Shortcuts) Allow(s *Shortcut) bool {
 // Skipping wraps the builder of one side of a join, so that the step first drops the skipped rows,
 // and the columns that a join of tables does not need.
 func (list Shortcuts) Skipping(join string, side int, build Builder) Builder {
-	return func(ctx OperatorContext) (Operator, error) {
+	return func(ctx OperatorContext) (verb.Operator, error) {
 		operator, err := build(ctx)
 		if err != nil {
 			return nil, err

@@ -96,8 +96,8 @@ func (s *SideNode) fieldMeans(field string) string {
 
 // BuildSide returns a function that creates the step of one side, for the stream called input. Each
 // subtask calls that function.
-func (o *OperatorNode) BuildSide(side int, input string) func(OperatorContext) (Operator, error) {
-	return func(ctx OperatorContext) (Operator, error) {
+func (o *OperatorNode) BuildSide(side int, input string) func(OperatorContext) (verb.Operator, error) {
+	return func(ctx OperatorContext) (verb.Operator, error) {
 		return o.Compiled.TwoInputs.NewSide(ctx.verbContext(o.Verb, nil, NewFrame(o.Sides[side].Scope, ctx)), side, input)
 	}
 }

@@ -189,7 +189,7 @@ func (s *SourceNode) DescribeTime() string {
 }
 
 // BuildTime builds the step that assigns event times.
-func (s *SourceNode) BuildTime(ctx OperatorContext) (Operator, error) {
+func (s *SourceNode) BuildTime(ctx OperatorContext) (verb.Operator, error) {
 	f := NewFrame(s.Extraction.Scope, ctx)
 	// The record keeps its Kafka timestamp beside the event time if it is needed downstream: by a
 	// TTL (Sorted, Expiry), by a lookup or an expression (kafkaTime), by a table to order its

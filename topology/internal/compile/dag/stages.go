@@ -34,7 +34,7 @@ type StageNode struct {
 	State *stage.State
 	// In is the shape of the records that the stage receives.
 	In    format.Shape
-	Build func(*verb.Context) (Operator, error)
+	Build func(*verb.Context) (verb.Operator, error)
 	// Dates makes the stage Rows store the time and offset of each row's last change. It is set if
 	// a reader gives the rows a new key, and keeps the row that has changed last for each new key.
 	// When that reader is recomputed from the stored rows, only the dates tell which row that is.
@@ -76,7 +76,7 @@ func (o *OperatorNode) NeededSequence() *StageNode {
 }
 
 // RowsStage returns the stage that stores the rows of a table.
-func RowsStage(in format.Shape, build func(*verb.Context) (Operator, error)) *StageNode {
+func RowsStage(in format.Shape, build func(*verb.Context) (verb.Operator, error)) *StageNode {
 	// The stage receives plain rows and tombstones. Only its results are changes.
 	in.Table = false
 	return &StageNode{
@@ -87,7 +87,7 @@ func RowsStage(in format.Shape, build func(*verb.Context) (Operator, error)) *St
 
 // Operator builds the stage for one subtask. A stage is built as a verb is, from a verb.Context;
 // see verb_context.go.
-func (s *StageNode) Operator(ctx OperatorContext) (Operator, error) {
+func (s *StageNode) Operator(ctx OperatorContext) (verb.Operator, error) {
 	f := NewFrame(expression.NewScope(s.In), ctx)
 	c := ctx.verbContext(s.State.Kind, s.State.Tables(), f)
 	c.Timed = s.In.Timed

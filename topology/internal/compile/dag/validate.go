@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/star"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // A value that is no valid JSON must go to on_error, but a separate check would parse each value
@@ -153,12 +154,12 @@ func (s StepSetup) validator(f *expression.Frame) *step.Validator {
 }
 
 // each returns the operator that validates records and applies apply, which uses the frame f.
-func (ctx *OperatorContext) each(apply step.Func, f *expression.Frame) Operator {
+func (ctx *OperatorContext) each(apply step.Func, f *expression.Frame) verb.Operator {
 	return step.NewEach(ctx.setup.validator(f).Around(apply), ctx.Reject)
 }
 
 // NewValidation returns an operator that only validates records. scope describes their format and
 // fields.
-func NewValidation(ctx OperatorContext, scope *expression.Scope) Operator {
+func NewValidation(ctx OperatorContext, scope *expression.Scope) verb.Operator {
 	return ctx.each(step.Keep{}, NewFrame(scope, ctx))
 }

@@ -20,7 +20,7 @@ import (
 // repeat: the validation of JSON, and the rejection of records without a key.
 
 // Build builds the operator of the node's verb for one subtask.
-func (o *OperatorNode) Build(ctx OperatorContext) (Operator, error) {
+func (o *OperatorNode) Build(ctx OperatorContext) (verb.Operator, error) {
 	// The verb gets changes with an old and a new row, but on_error needs a plain row.
 	if o.In.Table && o.Compiled.Tables == verb.Changes {
 		ctx.Reject = change.RejectRows(ctx.Reject)
@@ -56,7 +56,7 @@ func (o *OperatorNode) Build(ctx OperatorContext) (Operator, error) {
 		return step.NewEach(c.Validator().Around(apply), ctx.Reject)
 	}
 	operator, err := o.Compiled.New(c)
-	_, timed := operator.(Timed)
+	_, timed := operator.(verb.Timed)
 	_, async := operator.(verb.Async)
 	switch {
 	case err != nil:
@@ -101,7 +101,7 @@ func (ctx *OperatorContext) verbContext(kind string, specs []verb.TableSpec, f *
 		Validator: func() *step.Validator { return ctx.setup.validator(f) },
 		Program:   ctx.setup.program,
 		Group:     func(r *record.Record) record.KeyGroup { return EnsureGroup(r, ctx.Groups) },
-		Table:     func(name string) (Table, error) { return ctx.openTable(kind, specs, name) },
+		Table:     func(name string) (verb.Table, error) { return ctx.openTable(kind, specs, name) },
 	}
 }
 
@@ -128,9 +128,9 @@ func (k keyRequired) Ahead(records []record.Record) int {
 
 // validateBefore returns operator with validate in front of it. The result implements Timed and
 // Parted if operator does. It hides any other optional interface.
-func validateBefore(operator, validate Operator) Operator {
+func validateBefore(operator, validate verb.Operator) verb.Operator {
 	validated := validatedOperator{operator, validate}
-	timed, isTimed := operator.(Timed)
+	timed, isTimed := operator.(verb.Timed)
 	switch parted, isParted := operator.(Parted); {
 	case isParted && isTimed:
 		return struct {
@@ -155,8 +155,8 @@ type advancer interface {
 
 // validatedOperator passes each batch through validate, and then through Operator.
 type validatedOperator struct {
-	Operator
-	validate Operator
+	verb.Operator
+	validate verb.Operator
 }
 
 // Process implements Operator.
@@ -183,7 +183,7 @@ func (v validatedParted) ProcessPart(b *record.Batch, bytes int) ([]record.Recor
 
 // openTable opens a state table that is listed in specs. Unless the table is declared Unchecked, it
 // refuses a write whose key a restore would put into another key group.
-func (ctx *OperatorContext) openTable(kind string, specs []verb.TableSpec, name string) (Table, error) {
+func (ctx *OperatorContext) openTable(kind string, specs []verb.TableSpec, name string) (verb.Table, error) {
 	spec := tables.Find(specs, name)
 	if spec == nil {
 		return nil, fmt.Errorf("the verb %s opens the table %s, which its State does not list", kind, name)
@@ -198,7 +198,7 @@ func (ctx *OperatorContext) openTable(kind string, specs []verb.TableSpec, name 
 // Build returns the operator that sets the key, for one subtask. Three optional wrappers surround
 // the key expression. One drops unread columns (marks.go). Carry keeps the former key as a column
 // (carry.go). Tagging attaches what last_row needs to pick the latest row (check/dates.go).
-func (k *KeyChange) Build(ctx OperatorContext) (Operator, error) {
+func (k *KeyChange) Build(ctx OperatorContext) (verb.Operator, error) {
 	f := NewFrame(k.Scope, ctx)
 	rekey := &step.Rekey{Frame: f, Key: ctx.setup.KeyRules.Program(k.Program), Deletes: k.Deletes}
 	return ctx.each(k.Tagging.Around(k.Carry.around(ctx.pruning(rekey), f)), f), nil

@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/internal/runtime/tables"
 	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // If all sinks behind a table write only the last row of each key in a checkpoint, its earlier rows
@@ -74,7 +75,7 @@ func (p *planner) markMergeableOutputs() {
 func (p *planner) prepareSequence() {
 	plan, i := p.plan, len(p.plan.Steps)-1
 	build := plan.Steps[i].New
-	plan.Steps[i].New = func(ctx dag.OperatorContext) (dag.Operator, error) {
+	plan.Steps[i].New = func(ctx dag.OperatorContext) (verb.Operator, error) {
 		// Whether steps merge is decided for each attempt. It depends on Aligned, the promise that no
 		// barrier of the attempt overtakes records.
 		ctx.Merges = physical.HandlesMerged(plan, i, ctx.Aligned)
@@ -98,7 +99,7 @@ func (p *planner) mergeRows(owner string) {
 	}
 
 	isDimension, unions := netting.Dimensions(p.graph)[owner], p.carryUnions[owner]
-	physical.AllowMerging(&p.plan.Steps[len(p.plan.Steps)-1], func(ctx dag.OperatorContext) dag.Operator {
+	physical.AllowMerging(&p.plan.Steps[len(p.plan.Steps)-1], func(ctx dag.OperatorContext) verb.Operator {
 		rows, _ := ctx.State(stage.RowsTable) // the stage has opened it, and nil only gets the largest limit
 		o := netchange.Options{Sources: ctx.Sources, CarriesUnions: unions}
 		return netchange.NewChangeBatch(o, tables.MergeLimit(rows), isDimension)
@@ -138,7 +139,7 @@ func (p *planner) batch(o *dag.OperatorNode, s *stream) *stream {
 		return s
 	}
 
-	build := func(ctx dag.OperatorContext) (dag.Operator, error) {
+	build := func(ctx dag.OperatorContext) (verb.Operator, error) {
 		return step.NewEach(step.Keep{}, ctx.Reject), nil
 	}
 

@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // A combiner pre-aggregates before records move to other subtasks. If a batch has 500 orders of one
@@ -38,7 +39,7 @@ func (p *planner) combine(o *dag.OperatorNode, inputs []*stream, v dag.Validatio
 
 // combiner returns the builder of the combiner that o has.
 func (p *planner) combiner(o *dag.OperatorNode, v dag.Validation) dag.Builder {
-	return p.setUp(func(ctx dag.OperatorContext) (dag.Operator, error) {
+	return p.setUp(func(ctx dag.OperatorContext) (verb.Operator, error) {
 		return o.Compiled.Combiner.New(dag.CombinerContext(ctx, o))
 	}, v, &o.In)
 }

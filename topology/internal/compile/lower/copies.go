@@ -5,6 +5,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 	"github.com/weirstream/weir/topology/internal/runtime/change"
 	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // The changes on the way to a copy include the deletions of unknown keys; see dag/copies.go. Any other
@@ -25,7 +26,7 @@ func (p *planner) withoutUnknownDeletions(from string, s *stream) *stream {
 		known := p.append(s, physical.Step{
 			Name: name, Owner: p.plan.Steps[s.origins[0].index].Owner, Role: dag.RoleMain,
 			Does: "drop the deletions of unknown keys",
-			New: func(ctx dag.OperatorContext) (dag.Operator, error) {
+			New: func(ctx dag.OperatorContext) (verb.Operator, error) {
 				return step.NewEach(change.DropUnknownDeletions{}, ctx.Reject), nil
 			},
 		})

@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // on_error decides what becomes of a record that a step cannot process: the job fails, drops the
@@ -221,7 +222,7 @@ func (d *deadLetterRoutes) fromStep(r rejecting, topic string) physical.Target {
 	plan.Steps = append(plan.Steps, physical.Step{
 		Name: plan.Steps[r.step].Name + ".reject", Owner: plan.Steps[r.step].Owner, Role: dag.RoleReject,
 		Does: "write row as json", Chain: from, Out: []physical.Target{edge},
-		New: func(ctx dag.OperatorContext) (dag.Operator, error) {
+		New: func(ctx dag.OperatorContext) (verb.Operator, error) {
 			return step.NewEach(format.NewRejectEncoder(r.shape), ctx.Reject), nil
 		},
 	})

@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 	"github.com/weirstream/weir/topology/internal/runtime/change"
 	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // An error in a join key is excused if another condition excludes the row anyway: the key becomes
@@ -34,7 +35,7 @@ import (
 func overExcusedTable(build dag.Builder, marked, keepsFormer, unions bool) dag.Builder {
 	buildExcused := dag.Configure(build, func(s *dag.StepSetup) { s.Excused, s.General = true, true })
 
-	return func(ctx dag.OperatorContext) (dag.Operator, error) {
+	return func(ctx dag.OperatorContext) (verb.Operator, error) {
 		// The second verb reports no errors, and runs without fast paths (StepSetup.General).
 		silent := ctx
 		silent.Reject = func(*record.Record, error) error { return nil }
@@ -62,7 +63,7 @@ func (p *planner) splitExcused(o *dag.OperatorNode, all *stream) *stream {
 	take := func(name, readers string, selection change.SelectExcused) *stream {
 		return p.append(all, physical.Step{
 			Name: name, Role: dag.RoleMain, Does: "take the changes for " + readers,
-			New: func(ctx dag.OperatorContext) (dag.Operator, error) { return step.NewEach(selection, ctx.Reject), nil },
+			New: func(ctx dag.OperatorContext) (verb.Operator, error) { return step.NewEach(selection, ctx.Reject), nil },
 		})
 	}
 	p.streams[forJoins(o.Name)] = take(forJoins(o.Name), "joins", change.SelectExcused{Keep: true})

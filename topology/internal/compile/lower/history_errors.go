@@ -1,6 +1,9 @@
 package lower
 
-import "github.com/weirstream/weir/topology/internal/compile/dag"
+import (
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/verb"
+)
 
 // An error in a row of a table normally waits for the checkpoint, and is forgotten if the row is
 // replaced first. That would be wrong for an exchange rate that is invalid from 9:00 to 9:01, if a
@@ -27,7 +30,7 @@ func (p *planner) reportErrorsOfHistories() {
 // withoutHeldErrors builds a step without the place where errors wait, so each goes to on_error at
 // once.
 func withoutHeldErrors(build dag.Builder) dag.Builder {
-	return func(ctx dag.OperatorContext) (dag.Operator, error) {
+	return func(ctx dag.OperatorContext) (verb.Operator, error) {
 		ctx.Failing = nil
 		return build(ctx)
 	}

@@ -28,7 +28,7 @@ func countNulls(to *notice.Counters) func(*record.Record) {
 // counted. A filter is built as a step.Each. Any other result, such as nil after an error, is
 // returned as it is.
 func countingNulls(build dag.Builder) dag.Builder {
-	return func(ctx dag.OperatorContext) (dag.Operator, error) {
+	return func(ctx dag.OperatorContext) (verb.Operator, error) {
 		operator, err := build(ctx)
 		each, isEach := operator.(*step.Each)
 		if !isEach {

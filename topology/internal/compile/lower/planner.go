@@ -100,7 +100,7 @@ func (p *planner) layOut() {
 }
 
 // refuseWithoutSecrets replaces the builder of each step in a plan that can only be inspected.
-func refuseWithoutSecrets(dag.OperatorContext) (dag.Operator, error) {
+func refuseWithoutSecrets(dag.OperatorContext) (verb.Operator, error) {
 	return nil, errors.New("the pipeline was loaded without the secrets of its expressions, so it cannot run")
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 	"github.com/weirstream/weir/topology/internal/connect/encode"
 	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // Each partition of an output topic is written by exactly one subtask. A sink called out therefore
@@ -75,7 +76,7 @@ func (p *planner) endAt(sink, topic string, s *stream) int {
 func (p *planner) encode(name string, k *dag.SinkNode, in dag.SinkInput, s *stream) *stream {
 	first := len(p.plan.Steps)
 	if o := in.Omission; o != nil {
-		build := func(ctx dag.OperatorContext) (dag.Operator, error) { return step.NewEach(o.New(), ctx.Reject), nil }
+		build := func(ctx dag.OperatorContext) (verb.Operator, error) { return step.NewEach(o.New(), ctx.Reject), nil }
 		s = p.append(s, physical.Step{Name: name + ".omit", Role: dag.RoleAttributes, Does: o.Does(), New: build})
 		in.Shape = o.Written(in.Shape)
 		s.shape.Fields = in.Shape.Fields
@@ -101,7 +102,7 @@ func (p *planner) encode(name string, k *dag.SinkNode, in dag.SinkInput, s *stre
 // attributes adds the step that sets the headers, the timestamp and the partition of a sink's
 // records. If the step chooses partitions, the records must move to their writers afterwards.
 func (p *planner) attributes(name string, a *encode.Attributes, s *stream) *stream {
-	build := func(ctx dag.OperatorContext) (dag.Operator, error) {
+	build := func(ctx dag.OperatorContext) (verb.Operator, error) {
 		return step.NewEach(a.New(dag.NewFrame(a.Scope, ctx), ctx.Groups, firstGroup(ctx)), ctx.Reject), nil
 	}
 	s = p.append(s, physical.Step{Name: name + ".attributes", Role: dag.RoleAttributes, Does: a.Does(), New: build})
@@ -119,7 +120,7 @@ func schemaStep(name string, k *dag.SinkNode, in *dag.SinkInput) physical.Step {
 		does += ", keys as " + f
 	}
 	return physical.Step{Name: name, Role: dag.RoleEncode, Does: does,
-		New: func(ctx dag.OperatorContext) (dag.Operator, error) {
+		New: func(ctx dag.OperatorContext) (verb.Operator, error) {
 			convert, err := format.NewEncoder(in.Shape, in.Format)
 			if err != nil {
 				return nil, err
@@ -133,7 +134,7 @@ func schemaStep(name string, k *dag.SinkNode, in *dag.SinkInput) physical.Step {
 func encodeStep(name string, from format.Shape, to format.Format) physical.Step {
 	does := "write " + from.Format.String() + " as " + to.String()
 	return physical.Step{Name: name, Role: dag.RoleEncode, Does: does,
-		New: func(ctx dag.OperatorContext) (dag.Operator, error) {
+		New: func(ctx dag.OperatorContext) (verb.Operator, error) {
 			encoder, err := format.NewEncoder(from, to)
 			if err != nil {
 				return nil, err

@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/change"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // A record of a table is a change with an old and a new row, but a verb such as filter knows only
@@ -30,7 +31,7 @@ func (p *planner) tagInput(o *dag.OperatorNode, i int, s *stream) *stream {
 	does, build := m.InputStep(i, in.shape.Table)
 	out := p.append(&in, physical.Step{
 		Name: o.Name + ".key." + o.From[i], Role: dag.RoleInput, Does: does,
-		New: func(ctx dag.OperatorContext) (dag.Operator, error) { return step.NewEach(build(), ctx.Reject), nil },
+		New: func(ctx dag.OperatorContext) (verb.Operator, error) { return step.NewEach(build(), ctx.Reject), nil },
 	})
 	// The step turns changes into plain rows and tombstones. Their new keys may belong to other
 	// subtasks.
@@ -58,13 +59,13 @@ func (p *planner) selectVersions(name, from string, s *stream, versions bool) *s
 	}
 	return p.append(s, physical.Step{
 		Name: name + ".read." + from, Role: dag.RoleInput, Does: "take the " + string(kind),
-		New: func(ctx dag.OperatorContext) (dag.Operator, error) { return step.NewEach(kind, ctx.Reject), nil },
+		New: func(ctx dag.OperatorContext) (verb.Operator, error) { return step.NewEach(kind, ctx.Reject), nil },
 	})
 }
 
 // tableAdapter makes a verb work on changes: change.Lift for one result of a row, change.Expand for
 // several.
-type tableAdapter func(change.Errors, func(step.Reject) (dag.Operator, error)) (dag.Operator, error)
+type tableAdapter func(change.Errors, func(step.Reject) (verb.Operator, error)) (verb.Operator, error)
 
 // rowErrors returns the error handling for an adapter. Reject applies on_error. Failing, unless it
 // is nil, holds the error of a row until the checkpoint, in case the row is replaced first.
@@ -75,7 +76,7 @@ func rowErrors(ctx *dag.OperatorContext) change.Errors {
 // overTable wraps the verb that build creates in an adapter, so that it takes the changes of a table.
 // unions is change.Errors.CarriesUnions.
 func overTable(adapt tableAdapter, build dag.Builder, unions bool) dag.Builder {
-	return func(ctx dag.OperatorContext) (dag.Operator, error) {
+	return func(ctx dag.OperatorContext) (verb.Operator, error) {
 		errs := rowErrors(&ctx)
 		errs.CarriesUnions = unions
 		return adapt(errs, withReject(ctx, build))
@@ -89,7 +90,7 @@ func overTable(adapt tableAdapter, build dag.Builder, unions bool) dag.Builder {
 func (p *planner) verbOverTable(o *dag.OperatorNode, adapt tableAdapter, build dag.Builder) dag.Builder {
 	keepsFormer, dropsNulls := p.keepFormer[o.Name], slices.Contains(p.graph.NullFilters, o.Name)
 	copies, unions := p.copies.Streams[o.Name], p.carryUnions[o.Name]
-	return func(ctx dag.OperatorContext) (dag.Operator, error) {
+	return func(ctx dag.OperatorContext) (verb.Operator, error) {
 		errs := rowErrors(&ctx)
 		errs.KeepsFormer, errs.CarriesUnions = keepsFormer, unions
 		if copies {
@@ -104,8 +105,8 @@ func (p *planner) verbOverTable(o *dag.OperatorNode, adapt tableAdapter, build d
 
 // withReject returns build as a function of Reject, so that an adapter can intercept the verb's
 // errors.
-func withReject(ctx dag.OperatorContext, build dag.Builder) func(step.Reject) (dag.Operator, error) {
-	return func(reject step.Reject) (dag.Operator, error) {
+func withReject(ctx dag.OperatorContext, build dag.Builder) func(step.Reject) (verb.Operator, error) {
+	return func(reject step.Reject) (verb.Operator, error) {
 		ctx.Reject = reject
 		return build(ctx)
 	}
@@ -117,6 +118,8 @@ func withReject(ctx dag.OperatorContext, build dag.Builder) func(step.Reject) (d
 func (p *planner) entrance(o *dag.OperatorNode, table *stream) *stream {
 	return p.append(table, physical.Step{
 		Name: o.Name + ".in", Role: dag.RoleInput, Does: "take the changes",
-		New: func(ctx dag.OperatorContext) (dag.Operator, error) { return step.NewEach(step.Keep{}, ctx.Reject), nil },
+		New: func(ctx dag.OperatorContext) (verb.Operator, error) {
+			return step.NewEach(step.Keep{}, ctx.Reject), nil
+		},
 	})
 }

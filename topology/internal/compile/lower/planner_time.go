@@ -126,7 +126,7 @@ func (p *planner) results(o *dag.OperatorNode, s *stream) *stream {
 func (p *planner) unpack(name string, table *stream) *stream {
 	in := *table
 	in.shape.Table = true
-	build := func(ctx dag.OperatorContext) (dag.Operator, error) {
+	build := func(ctx dag.OperatorContext) (verb.Operator, error) {
 		return step.NewEach(change.Unpack{}, ctx.Reject), nil
 	}
 	s := p.append(&in, physical.Step{
@@ -163,7 +163,7 @@ type stamper func(dst []byte, r *record.Record, sources []string) []byte
 // stampStep returns a step that changes the origin of each record. Each subtask calls newStamper,
 // because a stamper may have state.
 func stampStep(name string, role dag.Role, does string, newStamper func() stamper) physical.Step {
-	return physical.Step{Name: name, Role: role, Does: does, New: func(ctx dag.OperatorContext) (dag.Operator, error) {
+	return physical.Step{Name: name, Role: role, Does: does, New: func(ctx dag.OperatorContext) (verb.Operator, error) {
 		origin := newStamper()
 		var buf []byte
 		return step.NewEach(verb.Func(func(_ *record.Batch, r *record.Record) (bool, error) {

@@ -19,7 +19,7 @@ import (
 
 // encodeCSV adds the step that turns the values of a sink's input into CSV rows, which are strings.
 func (p *planner) encodeCSV(name string, k *dag.SinkNode, from format.Shape, s *stream) *stream {
-	build := func(ctx dag.OperatorContext) (dag.Operator, error) {
+	build := func(ctx dag.OperatorContext) (verb.Operator, error) {
 		toJSON, err := format.NewEncoder(from, format.JSON)
 		return step.NewEach(csvEncoder(toJSON, csvtext.NewEncoder(*k.CSV)), ctx.Reject), err
 	}

@@ -16,7 +16,7 @@ import (
 // records of one key still go to one partition, in order. The step only marks the record with
 // SpareKeySide. The writer then drops the key, unless the topic is compacted and so requires one.
 func omitKeyStep(name string) physical.Step {
-	build := func(ctx dag.OperatorContext) (dag.Operator, error) {
+	build := func(ctx dag.OperatorContext) (verb.Operator, error) {
 		omit := func(_ *record.Batch, r *record.Record) (bool, error) {
 			if r.Group == record.NoGroup && r.Key != nil {
 				r.Group = record.GroupOf(r.Key, ctx.Groups)

@@ -77,7 +77,7 @@ func (p *planner) net(name string, k *dag.SinkNode, s *stream) *stream {
 
 	plan, table, adopts := p.plan, s.shape.Table, s.unknownDeletions && dag.DecodesKeys(k)
 	unions := slices.ContainsFunc(k.From, func(from string) bool { return p.graph.CopiesUnions(k.Name, from) })
-	build := func(ctx dag.OperatorContext) (dag.Operator, error) {
+	build := func(ctx dag.OperatorContext) (verb.Operator, error) {
 		spill, err := ctx.State("held")
 		return newStep(netchange.Options{
 			Table: table, Backfills: plan.Backfill != nil, Sources: ctx.Sources,

@@ -7,13 +7,14 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/connect/encode"
 	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // checkingNulls adds the check of a sink's not_null to build, which builds its first encoding step.
 // That step lies behind the exchange, so it gets all records of a key of the sink in their order.
 func (p *planner) checkingNulls(in *dag.SinkInput, build dag.Builder) dag.Builder {
 	plan := p.plan
-	return func(ctx dag.OperatorContext) (dag.Operator, error) {
+	return func(ctx dag.OperatorContext) (verb.Operator, error) {
 		operator, err := build(ctx)
 		if err != nil {
 			return nil, err

@@ -76,7 +76,7 @@ func (p *planner) formerOutputs() {
 }
 
 // newUnwrapper builds the step that restores the record which a wrapper has packed.
-func newUnwrapper(ctx dag.OperatorContext) (dag.Operator, error) {
+func newUnwrapper(ctx dag.OperatorContext) (verb.Operator, error) {
 	unwrap := func(_ *record.Batch, r *record.Record) (bool, error) { return true, stage.UnwrapEncoded(r, ctx.Groups) }
 	return step.NewEach(verb.Func(unwrap), ctx.Reject), nil
 }
@@ -96,7 +96,7 @@ func (p *planner) wrapStep(name string, k *dag.SinkNode) physical.Step {
 		does += "; " + apart.plan.Steps[i].Does
 	}
 
-	build := func(ctx dag.OperatorContext) (_ dag.Operator, err error) {
+	build := func(ctx dag.OperatorContext) (_ verb.Operator, err error) {
 		w := &wrapper{sink: k.Encoding, attributes: step.Keep{}}
 		if a := in.Attributes; a != nil {
 			w.attributes = a.New(dag.NewFrame(a.Scope, ctx), ctx.Groups, firstGroup(ctx))

@@ -7,6 +7,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 	"github.com/weirstream/weir/topology/internal/connect/topicroute"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // A sink with topic_from computes the topic of each record. One step marks the record with the
@@ -87,7 +88,7 @@ func (p *planner) chooseTopic(k *dag.SinkNode, from string, in *dag.SinkInput, s
 	} else {
 		s = p.sinkStream(k, from, nil)
 	}
-	build := func(ctx dag.OperatorContext) (dag.Operator, error) {
+	build := func(ctx dag.OperatorContext) (verb.Operator, error) {
 		o := shared
 		o.Program, o.Frame, o.Table, o.Reject = in.Topic, dag.NewFrame(in.TopicScope, ctx), in.Shape.Table, ctx.Reject
 		return topicroute.New(o), nil

@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // Unless it is a file, a source of the graph becomes one source of the plan for each topic that it
@@ -22,7 +23,7 @@ import (
 // in s.partial, so that its in-flight records are not given to a later plan that needs more.
 func (p *planner) decodeStep(node *dag.SourceNode, s *stream) *stream {
 	d, forms := node.Decoding, p.plan.Forms()
-	build := func(ctx dag.OperatorContext) (dag.Operator, error) {
+	build := func(ctx dag.OperatorContext) (verb.Operator, error) {
 		o, err := d.New(ctx.Reject, ctx.Wake, ctx.Notices)
 		if err != nil {
 			return nil, err

@@ -90,7 +90,7 @@ func (p *planner) dimension(l *star.Layout, i int, fact *stream) *stream {
 // dropped a question, the row of the fact would wait for its answer forever. Such an error is rare:
 // computing a foreign key in a star fails only if the key exceeds 16 MiB.
 func withoutRejects(build dag.Builder) dag.Builder {
-	return func(ctx dag.OperatorContext) (dag.Operator, error) {
+	return func(ctx dag.OperatorContext) (verb.Operator, error) {
 		ctx.Reject = func(_ *record.Record, cause error) error { return step.Fatal(cause) }
 		return build(ctx)
 	}
@@ -100,7 +100,7 @@ func withoutRejects(build dag.Builder) dag.Builder {
 func factStep(name, does string, build func() step.Func) physical.Step {
 	return physical.Step{
 		Name: name, Role: dag.RoleInput, Does: does,
-		New: func(ctx dag.OperatorContext) (dag.Operator, error) { return step.NewEach(build(), ctx.Reject), nil },
+		New: func(ctx dag.OperatorContext) (verb.Operator, error) { return step.NewEach(build(), ctx.Reject), nil },
 	}
 }
 

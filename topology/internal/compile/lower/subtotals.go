@@ -5,6 +5,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/eval/fuse"
 	"github.com/weirstream/weir/topology/internal/runtime/combine"
 	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // A ROLLUP copies each row once for each grouping set, with an UNNEST. The optimizer rule
@@ -26,7 +27,7 @@ import (
 func (p *planner) withSubtotals(s *dag.Subtotals, build dag.Builder) dag.Builder {
 	window := p.graph.Operator(s.Window)
 	newCombiner := p.combiner(window, dag.ValidateNone)
-	return func(ctx dag.OperatorContext) (dag.Operator, error) {
+	return func(ctx dag.OperatorContext) (verb.Operator, error) {
 		operator, err := build(ctx)
 		flatMap, isPlain := operator.(*step.FlatMap)
 		if err != nil || !isPlain || !ctx.Aligned {
@@ -46,7 +47,7 @@ func (p *planner) withSubtotals(s *dag.Subtotals, build dag.Builder) dag.Builder
 // withoutNumbers turns off the step that numbers the copies of each row, in a run with aligned
 // checkpoints. build is the usual builder of that step.
 func withoutNumbers(build dag.Builder) dag.Builder {
-	return func(ctx dag.OperatorContext) (dag.Operator, error) {
+	return func(ctx dag.OperatorContext) (verb.Operator, error) {
 		if ctx.Aligned {
 			return step.NewEach(fuse.Pass{}, ctx.Reject), nil
 		}

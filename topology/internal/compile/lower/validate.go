@@ -5,6 +5,7 @@ import (
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // dag/validate.go picks the operator that validates each JSON value while it parses the value
@@ -62,7 +63,7 @@ func (p *planner) sinkStream(k *dag.SinkNode, from string, key *dag.KeyChange) *
 	name = from + ".validate"
 	if p.streams[name] == nil {
 		scope := expression.NewScope(s.shape)
-		build := func(ctx dag.OperatorContext) (dag.Operator, error) { return dag.NewValidation(ctx, scope), nil }
+		build := func(ctx dag.OperatorContext) (verb.Operator, error) { return dag.NewValidation(ctx, scope), nil }
 		p.streams[name] = p.append(s, physical.Step{
 			Name: name, Owner: dag.Owner{Kind: dag.SourceOwner, Name: from}, Role: dag.RoleValidate, Does: "validate json",
 			New: p.setUp(build, v, &s.shape),

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // A step that merges holds its results until the barrier, and passes on only the last one of each
@@ -12,7 +13,7 @@ import (
 
 // AllowMerging marks a step whose intermediate results no output needs. merger builds the operator
 // through which those results pass. It is nil if the verb itself merges them.
-func AllowMerging(s *Step, merger func(dag.OperatorContext) dag.Operator) {
+func AllowMerging(s *Step, merger func(dag.OperatorContext) verb.Operator) {
 	s.merges, s.merger = true, merger
 }
 
@@ -63,7 +64,7 @@ func MarkMergeableOutputs(p *Plan) {
 }
 
 // NewMerger returns the operator through which the results of a step pass, or nil. It has no state.
-func NewMerger(s *Step, ctx dag.OperatorContext) dag.Operator {
+func NewMerger(s *Step, ctx dag.OperatorContext) verb.Operator {
 	if s.merger == nil || !ctx.Merges {
 		return nil
 	}

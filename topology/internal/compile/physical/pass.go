@@ -7,6 +7,7 @@ import (
 	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // Suppose that an edit changes the key of a lookup, while the checkpoint has records that wait in
@@ -26,7 +27,7 @@ type Passage struct {
 
 	plan      *Plan
 	ctx       dag.OperatorContext
-	operators map[int]dag.Operator
+	operators map[int]verb.Operator
 	arrive    func(at Target, records []record.Record) error
 }
 
@@ -45,7 +46,7 @@ func NewPassage(
 		SourceName: func(source int32) string { return subscription.SourceOf(p.Sources[source].Name) },
 		TopicName:  func(source int32) string { return p.Sources[source].Topic },
 	}
-	return &Passage{plan: p, ctx: ctx, operators: map[int]dag.Operator{}, arrive: arrive}
+	return &Passage{plan: p, ctx: ctx, operators: map[int]verb.Operator{}, arrive: arrive}
 }
 
 // SourceNames returns the names of the sources, indexed by record.Record.Source.
@@ -88,7 +89,7 @@ func (p *Passage) pass(to Target, records []record.Record) error {
 
 // operator returns the operator of a step, and builds it at its first use. It refuses a step that
 // has state or may hold records back.
-func (p *Passage) operator(step int) (_ dag.Operator, err error) {
+func (p *Passage) operator(step int) (_ verb.Operator, err error) {
 	switch s := &p.plan.Steps[step]; {
 	case s.Keyed, s.Async, s.Retries, s.Combiner:
 		return nil, p.ctx.Reject(nil, fmt.Errorf("%s needs a running job", s.Name))

@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/written"
 	"github.com/weirstream/weir/topology/internal/connect/filetable"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // A plan for a count by shop has one source, two chains, one edge and one output:
@@ -19,9 +20,6 @@ import (
 //	chain 0:  source orders -> step total.key
 //	edge:     each record goes to the subtask that owns its key group
 //	chain 1:  step total -> step out.encode -> output
-//
-// Package topology exports these types. Functions such as SetPassive are not methods, so that they
-// stay out of the public API.
 //
 // ../doc.go defines "backfill" and "lookup".
 
@@ -134,7 +132,7 @@ type Step struct {
 	Does  string
 	Chain int
 	// New builds the operator for one subtask.
-	New func(dag.OperatorContext) (dag.Operator, error)
+	New func(dag.OperatorContext) (verb.Operator, error)
 	Out []Target
 	// Keyed is true if the operator has keyed state. Its records then arrive in the subtask that
 	// owns their key group.
@@ -150,7 +148,7 @@ type Step struct {
 	// for records without a source, such as those emitted at a checkpoint. One element for each
 	// source follows.
 	Rejections []Rejection
-	// Timed is true if the operator implements dag.Timed and is given watermarks.
+	// Timed is true if the operator implements verb.Timed and is given watermarks.
 	Timed bool
 	// EventTime is true if the results have event time.
 	EventTime bool
@@ -192,7 +190,7 @@ type Step struct {
 	usesFront bool
 	// merges and merger are explained in merging.go.
 	merges bool
-	merger func(dag.OperatorContext) dag.Operator
+	merger func(dag.OperatorContext) verb.Operator
 }
 
 // LookupPart tells which part of a lookup a step is. It is zero for any other step.
@@ -220,7 +218,7 @@ func SetPassive(s *Step, passive bool) { s.passive = passive }
 func NeedsWatermark(s *Step) bool { return s.Timed && !s.passive }
 
 // SetPartials sets Step.partials, the format of the partial results that a step can take from a
-// combiner. A method would be public API.
+// combiner.
 func SetPartials(s *Step, prefix string) { s.partials = prefix }
 
 // Late returns what becomes of a late record of the given source.
@@ -240,8 +238,7 @@ type Rejection struct {
 	// LeftToCopy is true if the plan has two copies of the step, which get the same records, and the
 	// other copy applies on_error. The policy here is then Drop, so that a record is reported once.
 	LeftToCopy bool
-	// Rows describes the rejected rows for the error of the policy Fail. It may be nil, and is not
-	// public API.
+	// Rows describes the rejected rows for the error of the policy Fail. It may be nil.
 	Rows *failedrow.Step
 
 	// inherited is explained at Inherited.

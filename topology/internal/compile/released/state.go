@@ -35,11 +35,6 @@ import (
 // affects is its own holder.
 func (c Conversion) Holders(step string) []string { return c.rankings.Holders(c.repeats.Holder(step)) }
 
-// QueueHolders returns the steps of the checkpoint whose waiting records, such as those that wait
-// for the watermark, go to a step of the converted plan. It differs from Holders for a repeat,
-// which copies the rows of the first call but does not take over its waiting records.
-func (c Conversion) QueueHolders(step string) []string { return c.rankings.Holders(step) }
-
 // Rewrites reports whether the stored entries must be converted before a step of the converted plan
 // can use them. It is false if at most the name of the step has changed.
 func (c Conversion) Rewrites(step string) bool {

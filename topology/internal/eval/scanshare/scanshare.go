@@ -122,8 +122,7 @@ type Reader struct {
 	batch  uint64
 }
 
-// NewReader returns a reader of the named members. It is a function because Table is exported under
-// the alias SharedScans, so a method would become part of the public API.
+// NewReader returns a reader of the named members.
 func NewReader(t *Table, names []string) *Reader {
 	t.readers++
 	if t.sources == nil {

@@ -27,7 +27,7 @@ func (b *Builder) Member(x *Register, name string) (o *Object, index int) {
 		}
 	}, x).object
 
-	names := lazyjson.NamesOf(o.finder)
+	names := o.finder.Names()
 	if i := slices.Index(names, name); i >= 0 {
 		return o, i
 	}

@@ -54,18 +54,12 @@ func (v Values) Mismatch(input Values) string { return v.MismatchIn(input, scrip
 // MismatchIn tells why the stored values v do not fit an input. terms translates generated column
 // names into those of the user's SQL script.
 func (v Values) MismatchIn(input Values, terms scriptnames.Terms) string {
-	return cmp.Or(v.ChangedColumnsIn(input, terms), "it stores "+v.String()+", and its input now has "+input.String())
+	return cmp.Or(v.ChangedColumns(input, terms), "it stores "+v.String()+", and its input now has "+input.String())
 }
 
-// ChangedColumns is ChangedColumnsIn with the names of the pipeline. Weir does not call it, but it
-// is part of the released Go API, through an alias of Values.
-func (v Values) ChangedColumns(input Values) string {
-	return v.ChangedColumnsIn(input, scriptnames.Terms{})
-}
-
-// ChangedColumnsIn describes the columns that an input has gained, lost or retyped since v was
+// ChangedColumns describes the columns that an input has gained, lost or retyped since v was
 // stored. It returns "" if there are none, or if either has no columns. terms is as for MismatchIn.
-func (v Values) ChangedColumnsIn(input Values, terms scriptnames.Terms) string {
+func (v Values) ChangedColumns(input Values, terms scriptnames.Terms) string {
 	if len(v.Columns) == 0 || len(input.Columns) == 0 {
 		return ""
 	}

@@ -4,9 +4,9 @@ import (
 	"bytes"
 	"slices"
 
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/topology/internal/eval/typed"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
-	"github.com/weirstream/weir/topology/lazyjson"
 	"github.com/weirstream/weir/topology/row"
 )
 

@@ -3,8 +3,8 @@ package packed
 import (
 	"bytes"
 
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/topology/internal/eval/decimal"
-	"github.com/weirstream/weir/topology/lazyjson"
 	"github.com/weirstream/weir/topology/row"
 )
 

@@ -4,16 +4,19 @@ import (
 	"context"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
 // job is a stub of a running job. This file has the methods that the server of the first release
 // calls. They return filled documents, or an error for the name "unknown", so that the probe sees
 // both kinds of response.
-type job struct{ status *admin.Status }
+type job struct{ status *jobstatus.Status }
 
-func (j job) Own() admin.Status { return *j.status }
+func (j job) Brief() jobstatus.Status { return *j.status }
 
-func (j job) Status() admin.Status { return *j.status }
+func (j job) Own() jobstatus.Status { return *j.status }
+
+func (j job) Status() jobstatus.Status { return *j.status }
 
 func (job) Cluster() (admin.Cluster, bool) { return filled[admin.Cluster](), true }
 

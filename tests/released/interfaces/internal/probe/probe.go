@@ -13,6 +13,7 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -34,7 +35,7 @@ type Response struct {
 // setup describes the server and the requests.
 type setup struct {
 	options admin.Options
-	status  admin.Status
+	status  jobstatus.Status
 	// requests have a method, a path and an optional body.
 	requests []string
 	// causes has the names of the kinds of notices. A notice is a counted event in the status, such
@@ -46,7 +47,7 @@ type setup struct {
 // newSetup returns a server with stubs behind all routes, and the requests for those routes. causes
 // are the causes of the notices in its status.
 func newSetup(causes []string) *setup {
-	s := &setup{status: filled[admin.Status](), causes: causes}
+	s := &setup{status: filled[jobstatus.Status](), causes: causes}
 	// An entry of Inputs describes either the running job or, if Savepoint is set, a savepoint. The
 	// two kinds give different metrics, so the status needs one of each.
 	s.status.Inputs = append(s.status.Inputs, s.status.Inputs[0])

@@ -4,12 +4,13 @@ import (
 	"context"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
 // withNotices adds the notices and the latest records of sinks.
 func withNotices(s *setup) {
 	for _, cause := range s.causes {
-		s.status.Notices = append(s.status.Notices, admin.Notice{Node: "x", Cause: cause, Count: 1})
+		s.status.Notices = append(s.status.Notices, jobstatus.Notice{Node: "x", Cause: cause, Count: 1})
 	}
 	s.options.Sinks = sinks{}
 	s.requests = append(s.requests, "GET /api/v1/sinks/x/records")

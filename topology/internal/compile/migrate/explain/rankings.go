@@ -37,7 +37,7 @@ func adviseFormerColumns(c *decision.Comparison) {
 		// changed describes the differing columns in the words of the script (Terms). Note appends
 		// a remark to own, the line about the step as a whole.
 		stored := rankedColumns(p.Was)
-		changed := stored.ChangedColumnsIn(rankedColumns(p.Is), p.Terms())
+		changed := stored.ChangedColumns(rankedColumns(p.Is), p.Terms())
 		if changed == "" {
 			continue
 		}

@@ -53,7 +53,7 @@ func changedArgument(p diff.Pair, path, was, is string) string {
 	stored, current := p.Was.Step.Inputs, p.Is.Step.Inputs
 	switch side := slices.Index(inspect.InputArgs[:], path); {
 	case side >= 0 && side < min(len(stored), len(current)):
-		return stored[side].ChangedColumnsIn(current[side], p.Terms())
+		return stored[side].ChangedColumns(current[side], p.Terms())
 	case path == dag.TableArg:
 		return changedTableSteps(p)
 	case path == rankOrderArg:
