@@ -23,7 +23,7 @@ func (s *Server) briefFor(r *http.Request) jobstatus.Status {
 
 func (s *Server) present(r *http.Request, st jobstatus.Status) jobstatus.Status {
 	if !s.maySeeRecords(r) {
-		jobstatus.Redact(&st)
+		st.Redact()
 	}
 	// This map from full texts to redacted ones is only for other instances, never for a client.
 	st.Redactions = nil

@@ -180,7 +180,7 @@ func (s *Server) Run(ctx context.Context) error {
 // alive.
 func (s *Server) handler() http.Handler {
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET /healthz", s.probe(jobstatus.Alive))
+	mux.HandleFunc("GET /healthz", s.probe((*jobstatus.Status).Alive))
 	mux.HandleFunc("GET /readyz", s.probe(func(st *jobstatus.Status) error { return st.Ready(s.opts.ReadyWithin) }))
 	mux.HandleFunc("GET "+jobPath, s.job)
 	mux.HandleFunc("DELETE "+jobPath, s.stop)
@@ -208,11 +208,11 @@ func (s *Server) verdict(of func(*jobstatus.Status) error) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		st := s.briefFor(r)
 		if err := of(&st); err != nil {
-			http.Error(w, err.Error()+jobstatus.RetentionWarning(&st, "; "), http.StatusServiceUnavailable)
+			http.Error(w, err.Error()+st.RetentionWarning("; "), http.StatusServiceUnavailable)
 			return
 		}
 		s.write(w, "text/plain; charset=utf-8",
-			[]byte("ok"+jobstatus.Exclusion(&st)+jobstatus.RetentionWarning(&st, ", but ")+"\n"))
+			[]byte("ok"+st.Exclusion()+st.RetentionWarning(", but ")+"\n"))
 	}
 }
 

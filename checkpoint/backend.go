@@ -199,5 +199,5 @@ func (b cloudBackend) removeAll(ctx context.Context, names []string) (int, error
 // slows them down.
 func (c *Catalog) Versioned() bool {
 	bucket, ok := c.store.(*s3store.S3)
-	return ok && s3store.Versioned(bucket)
+	return ok && bucket.Versioned()
 }

@@ -47,7 +47,7 @@ func (l Location) String() string {
 	if l.S3 == nil {
 		return l.Dir
 	}
-	return s3store.URL(l.S3)
+	return l.S3.URL()
 }
 
 // Open opens a store for a job that writes to it. It creates a missing directory. For S3, it checks

@@ -13,7 +13,7 @@ import (
 // value causes must name the variable, and must not show the value, which may be a misplaced secret.
 
 // ParseLowered is ParseWith for the file of a lowered script, whose calls of env() have read the
-// given variables. It is for Weir's commands.
+// given variables.
 func ParseLowered(text []byte, verbs *topology.Registry, variables envref.Variables) (*Config, error) {
 	d := parseDocument("", text)
 	d.verbs, d.scriptVariables = verbs, variables

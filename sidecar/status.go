@@ -12,7 +12,6 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/osprocess"
 	"github.com/weirstream/weir/sidecar/internal/instance/plans"
-	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/internal/instance/status"
 	"github.com/weirstream/weir/sidecar/internal/instance/storeio"
 	"github.com/weirstream/weir/sidecar/internal/monitor/load"
@@ -61,7 +60,7 @@ func (j *Job) Own() jobstatus.Status {
 	if j.settings.ExactlyOnce() {
 		s.TransactionTimeoutSeconds = j.settings.Timeouts.Transaction.Seconds()
 	}
-	s.Checkpoints.MaxInFlight = settings.MaxInFlight(&j.settings.Checkpoint)
+	s.Checkpoints.MaxInFlight = j.settings.Checkpoint.MaxInFlight()
 	s.Checkpoints.IntervalSeconds = j.settings.Checkpoint.Interval.Seconds()
 	coordinates := j.status.Fill(&s)
 	j.fillThrottles(&s)

@@ -38,7 +38,6 @@ func CopySavepoint(ctx context.Context, s Settings, saved *checkpoint.Saved) err
 }
 
 // OpenStore opens the checkpoint store of s for writing, and creates it if needed. The caller closes it.
-// It is for Weir's commands.
 func OpenStore(ctx context.Context, s Settings) (*checkpoint.Catalog, error) {
 	return storeio.Open(ctx, &s)
 }

@@ -109,7 +109,7 @@ func (c *jobCommits) Notified() checkpoint.Ref { return c.job.status.LastCommit(
 // Reported implements commits.Job.
 func (c *jobCommits) Reported() (checkpoint.Ref, time.Time) {
 	s := c.job.Brief()
-	c.waits.Store(new(jobstatus.InputWaits(&s)))
+	c.waits.Store(new(s.InputWaits()))
 	last := s.Checkpoints.Committed
 	if last == nil {
 		return checkpoint.Ref{}, time.Time{}

@@ -5,7 +5,6 @@ import (
 
 	"github.com/weirstream/weir/internal/contracts/backfill"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/internal/compile/migrate"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/convert"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/inflight"
@@ -24,12 +23,12 @@ const Computed = decision.Computed
 type Backfill = backfill.Work
 
 // BackfillOf returns the backfill that the result of Compare requires, or nil.
-func BackfillOf(transitions []Transition) *Backfill { return migrate.BackfillOf(transitions) }
+func BackfillOf(transitions []Transition) *Backfill { return decision.List(transitions).Backfill() }
 
 // Restores reports whether the operator of t starts with entries. The callback holds reports
 // whether a stored step has any.
 func Restores(t *Transition, holds func(step string) bool) bool {
-	return convert.Restores(migrate.Decision(t), holds)
+	return convert.Restores(t, holds)
 }
 
 // ConvertAll emits all entries with which the operator of t starts. Those include the keys of a
@@ -39,7 +38,7 @@ func Restores(t *Transition, holds func(step string) bool) bool {
 func ConvertAll(
 	t *Transition, c *Converter, walk func(step string, visit func(verb.Entry) error) error, emit func(verb.Entry) error,
 ) error {
-	return convert.All(migrate.Decision(t), c, walk, emit)
+	return convert.All(t, c, walk, emit)
 }
 
 // SetBackfill makes the plan run a backfill, unless work is nil. It must be called before any step
@@ -54,12 +53,11 @@ func (p *Plan) SetBackfill(work *Backfill) error { return p.inner().SetBackfill(
 // replaced nor used, it gets a name that no plan has, so that the restore does not deliver them.
 // inflight.Redirect has the other rules, as for steps that gain or lose a sorted copy.
 func BackfillInFlight(transitions []Transition, files []record.InFlight) []record.InFlight {
-	list := migrate.Decisions(transitions)
 	files = slices.Clone(files)
 	for i := range files {
 		files[i].Channels = slices.Clone(files[i].Channels)
 		for n, c := range files[i].Channels {
-			files[i].Channels[n].Into = inflight.Redirect(list, c.Into)
+			files[i].Channels[n].Into = inflight.Redirect(transitions, c.Into)
 		}
 	}
 	return files

@@ -65,5 +65,5 @@ func (g *Graph) StoredState(stored *OperatorBlueprint) (verb.State, error) {
 
 // ShownTables returns the tables of the stored state of a step, as "weir state" renders them.
 func ShownTables(b *Blueprint, step string, state verb.State) []verb.TableSpec {
-	return blueprint.ShownTables(b, step, state)
+	return b.ShownTables(step, state)
 }

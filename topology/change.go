@@ -24,11 +24,21 @@ import (
 type Change = decision.Change
 
 // Transition describes how the state of one operator carries over to a changed pipeline.
-type Transition = migrate.Transition
+type Transition = decision.Transition
 
 // Converter turns the stored state of one operator into the state of the current pipeline. It
 // migrates values, and moves entries to another number of key groups. One goroutine uses it.
 type Converter = convert.Converter
+
+// Rewrites reports whether the stored entries of t must pass through a Converter even if the number
+// of key groups stays the same.
+func Rewrites(t *Transition) bool { return convert.Rewrites(t) }
+
+// NewConverter returns the converter of the stored entries of t. from and to are the stored and the
+// new number of key groups. stored is the time of the checkpoint, and now is the current time.
+func NewConverter(t *Transition, from, to int, stored, now time.Time) *Converter {
+	return convert.New(t, from, to, stored, now)
+}
 
 // MigrationError means that a stored value cannot be migrated.
 type MigrationError = migration.Error
@@ -51,7 +61,7 @@ const AfterKafkaTime = setup.AfterKafkaTime
 // in a new job. A source that loses its event time and feeds an operator with a TTL starts at
 // record.NoTime. The result is never nil.
 func StartingWatermarks(b *Blueprint, transitions []Transition, positions []record.Position) map[string]int64 {
-	return setup.StartingWatermarks(b, migrate.Decisions(transitions), positions)
+	return setup.StartingWatermarks(b, transitions, positions)
 }
 
 // Compare returns a Transition for each operator of now, followed by those for removed operators.
@@ -69,7 +79,7 @@ func Compare(before, now *Blueprint, sameKeys func(operator string) bool) []Tran
 func (g *Graph) LateHistory(
 	before *Blueprint, transitions []Transition, positions []record.Position,
 ) (changes []Change) {
-	return explain.LateHistory(g.inner(), before, migrate.Decisions(transitions), positions)
+	return explain.LateHistory(g.inner(), before, transitions, positions)
 }
 
 // MovedReaderError means that an edit makes a reader miss or repeat the records that wait in an
@@ -78,7 +88,7 @@ type MovedReaderError = convert.MovedReaderError
 
 // RefuseUsualWaiting returns the MovedReaderError with which a restore fails if records wait in the
 // step of t. It returns nil if no reader is moved around that step, or if records seldom wait there.
-func RefuseUsualWaiting(t *Transition) error { return convert.RefuseUsualWaiting(migrate.Decision(t)) }
+func RefuseUsualWaiting(t *Transition) error { return convert.RefuseUsualWaiting(t) }
 
 // MatchInFlight returns a function that finds where stored in-flight records go after an edit. A
 // checkpoint files them under a destination, such as "operator total by shop (price int)". The
@@ -92,20 +102,20 @@ func (p *Plan) MatchInFlight(before *Blueprint) func(stored string) (name string
 // KeepKeyForms makes each operator that continues with stored state encode its keys in the key form
 // of that state, so that it finds its stored entries. It must be called before any step is built.
 func (p *Plan) KeepKeyForms(transitions []Transition) {
-	setup.KeepKeyForms(p.inner().KeyRules(), migrate.Decisions(transitions))
+	setup.KeepKeyForms(p.inner().KeyRules(), transitions)
 }
 
 // KeepLacking records in the blueprint of p which fields the stored rows lack. If an edit adds the
 // column note and nothing reads it, the stored rows get null there without the user's consent. A
 // later edit that reads note must know that. holds reports whether a stored step may have entries.
 func (p *Plan) KeepLacking(transitions []Transition, holds func(step string) bool) {
-	p.inner().SetLacking(setup.LackingAfter(migrate.Decisions(transitions), holds))
+	p.inner().SetLacking(setup.LackingAfter(transitions, holds))
 }
 
 // KeyFormNotes returns a note for each operator that keeps the first release's encoding of keys
 // (key form 0), where that encoding may matter. No state is lost by them.
 func (g *Graph) KeyFormNotes(transitions []Transition) []Change {
-	return explain.KeyFormNotes(g.inner(), migrate.Decisions(transitions))
+	return explain.KeyFormNotes(g.inner(), transitions)
 }
 
 // RemovedArrivalSteps returns the sorting steps (NAME.order) that the edit removes, and that passed
@@ -118,11 +128,11 @@ func RemovedArrivalSteps(before, now *Blueprint) []string {
 // LosesQueue reports whether t gives up a sorting step (NAME.order) that is removed, or whose
 // waiting records are encoded for a topic that its sink no longer writes. Such a step stores only
 // waiting records, so the loss needs no consent if it is empty.
-func LosesQueue(t *Transition) bool { return waiting.LosesQueue(migrate.Decision(t)) }
+func LosesQueue(t *Transition) bool { return waiting.LosesQueue(t) }
 
 // Forwards reports whether records that wait in the stored state of t must be sent on to another
 // step or topic. They become in-flight records; see [Plan.Forward].
-func Forwards(t *Transition) bool { return migrate.Forwards(t) }
+func Forwards(t *Transition) bool { return t.Actions.Forwards() }
 
 // Forward turns the records that wait in the stored state of t into in-flight records, if
 // [Forwards] reports true. It calls emit with those records and their target, oldest first. They
@@ -133,7 +143,7 @@ func (p *Plan) Forward(
 	t *Transition, now time.Time, dir string, walk convert.Walk, inFlight inflight.Walk,
 	emit func(Target, []record.Record) error,
 ) (rejected int, _ error) {
-	return inflight.Forward(p.inner(), migrate.Decision(t), now, dir, walk, inFlight, emit)
+	return inflight.Forward(p.inner(), t, now, dir, walk, inFlight, emit)
 }
 
 // FormerRows are the records that wait in one step for a topic which the pipeline no longer writes.

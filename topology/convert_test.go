@@ -17,7 +17,7 @@ func distinctConverter(t *testing.T, groups int) *Converter {
 	b := compile(t, linear(nil, OperatorSpec{
 		Key: "key", Aggregate: []NamedText{{Name: "users", Text: "count_distinct(user)"}}, TTL: "1h", TTLTime: "processing",
 	})).Blueprint()
-	return Compare(b, b, func(string) bool { return false })[0].Converter(8, groups, time.Time{}, time.Time{})
+	return NewConverter(&Compare(b, b, func(string) bool { return false })[0], 8, groups, time.Time{}, time.Time{})
 }
 
 // TestEachKeyGroupGetsAClock expects the clock of the group that had its keys, or the earliest if
@@ -118,9 +118,9 @@ func TestAVerbMigratesItsState(t *testing.T) {
 		t.Errorf("a migrated field without a migration: %+v", got)
 	}
 	got, value := to(sizedState{Size: 2, Migrates: true}), ""
-	err := got.Converter(8, 8, time.Time{}, time.Time{}).Convert(verb.Entry{Table: "seen", Value: []byte("a")},
+	err := NewConverter(&got, 8, 8, time.Time{}, time.Time{}).Convert(verb.Entry{Table: "seen", Value: []byte("a")},
 		func(e verb.Entry) error { value = string(e.Value); return nil })
-	if !got.Rewrites() || got.Changes[0].Fate != verb.Migrated || err != nil || value != "aa" {
+	if !Rewrites(&got) || got.Changes[0].Fate != verb.Migrated || err != nil || value != "aa" {
 		t.Errorf("%+v gives %q, %v", got, value, err)
 	}
 }

@@ -2,7 +2,6 @@ package topology
 
 import (
 	"github.com/weirstream/weir/internal/contracts/cutoff"
-	"github.com/weirstream/weir/topology/internal/compile/migrate"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/setup"
 )
 
@@ -15,7 +14,7 @@ import (
 // sources, for each of which ofSource is called at most once. transitions is the result of Compare,
 // or nil for a new job.
 func (g *Graph) Cutoffs(transitions []Transition, ofSource func(name string) cutoff.Cutoff) cutoff.ByOperator {
-	return setup.Cutoffs(g.inner(), migrate.Decisions(transitions), ofSource)
+	return setup.Cutoffs(g.inner(), transitions, ofSource)
 }
 
 // WithoutCutoff returns the operators with state and without windows that a source feeds. No cutoff

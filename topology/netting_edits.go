@@ -44,7 +44,7 @@ func NewlyNetted(g *Graph, stored []byte) (sinks []string) {
 		// got net changes already, or one of the two assumptions above applies.
 		switch {
 		case !netted.Nets(k), !slices.ContainsFunc(before.Sinks, sameTopic):
-		case blueprint.IsNetted(before, k.TopicLabel()):
+		case before.IsNetted(k.TopicLabel()):
 		case version <= firstNettingVersion && k.Encoding.NetChanges: // such a plan does not tell
 		case version == firstNettingVersion && !hasNewOperator(before, g.Blueprint(), k):
 		default:
@@ -60,6 +60,6 @@ func hasNewOperator(before, now *Blueprint, k *dag.SinkNode) bool {
 	return slices.ContainsFunc(now.Operators, func(is blueprint.OperatorBlueprint) bool {
 		was := before.Operator(is.Name)
 		isNew := was == nil || was.Key != is.Key || !slices.Equal(was.From, is.From)
-		return isNew && blueprint.Reaches(now, is.Name, k.From)
+		return isNew && now.Reaches(is.Name, k.From)
 	})
 }

@@ -187,7 +187,7 @@ func (p *Plan) Fronts() [][]int {
 	steps := make([][]int, len(p.Sources))
 	for i, s := range p.Sources {
 		if s.Time != nil {
-			ignoresFront := func(step int) bool { return !physical.UsesFront(&p.Steps[step]) }
+			ignoresFront := func(step int) bool { return !p.Steps[step].UsesFront() }
 			steps[i] = slices.DeleteFunc(p.downstreamUntil(s.Out, entersLookup), ignoresFront)
 		}
 	}
@@ -208,7 +208,7 @@ func (p *Plan) Fronts() [][]int {
 }
 
 // isPassive reports whether neither the results nor the expiry in a step wait for the watermark.
-func (p *Plan) isPassive(step int) bool { return !physical.NeedsWatermark(&p.Steps[step]) }
+func (p *Plan) isPassive(step int) bool { return !p.Steps[step].NeedsWatermark() }
 
 // TimedSteps returns the steps that the records of a source reach, and that are given watermarks
 // (Step.Timed). With time.order: on_demand, it leaves out the steps in which nothing waits for the

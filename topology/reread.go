@@ -1,8 +1,6 @@
 package topology
 
 import (
-	"github.com/weirstream/weir/topology/internal/compile/blueprint"
-	"github.com/weirstream/weir/topology/internal/compile/migrate"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/inflight"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 )
@@ -24,10 +22,10 @@ type Rereading = inflight.Rereading
 // the checkpoint. The result is nil if that plan lists no source that can be read again. That is so
 // if its pipeline called no service, or if the plan has an earlier version of the format.
 func (p *Plan) Rereading(before *Blueprint, transitions []Transition) *Rereading {
-	if !blueprint.AllowsRereads(before) {
+	if !before.AllowsRereads() {
 		return nil
 	}
-	return inflight.NewRereading(p.inner(), before, migrate.Decisions(transitions))
+	return inflight.NewRereading(p.inner(), before, transitions)
 }
 
 // IsReread reports whether destinations belong to input records that a restore has read from Kafka

@@ -1,7 +1,6 @@
 package topology
 
 import (
-	"github.com/weirstream/weir/topology/internal/compile/migrate"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/convert"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/setup"
 )
@@ -50,7 +49,7 @@ var stateFeatures = []struct {
 // gets those for which mayStart is true. The call may replace the steps of p.
 func (p *Plan) ChooseFeatures(transitions []Transition, mayStart func(StateFeature) bool) {
 	for _, f := range stateFeatures {
-		f.Choose(p.inner(), migrate.Decisions(transitions), mayStart(f.name))
+		f.Choose(p.inner(), transitions, mayStart(f.name))
 	}
 }
 
@@ -58,7 +57,7 @@ func (p *Plan) ChooseFeatures(transitions []Transition, mayStart func(StateFeatu
 // depend. Joins that run as a star exchange other records than a chain of joins does, so their stored
 // records fit only a plan that has the star too. [Plan.ChooseFeatures] must follow.
 func PrepareForInFlight(p *Plan, transitions []Transition) {
-	setup.KeepStars(p.inner(), migrate.Decisions(transitions))
+	setup.KeepStars(p.inner(), transitions)
 }
 
 // Features returns the features that p uses, each with a list of names that tell where or how p
@@ -93,11 +92,11 @@ func (p *Plan) SetFeatures(features map[StateFeature][]string) {
 
 // StoredAs returns the step under whose name a checkpoint has the entries of t. That is t.From, unless
 // the operator has shared the state of another and now needs its own.
-func StoredAs(t *Transition) string { return convert.StoredAs(migrate.Decision(t)) }
+func StoredAs(t *Transition) string { return convert.StoredAs(t) }
 
 // HasEntries reports whether a checkpoint has entries for the stored step of t. They may be under
 // the names of several steps, as when an earlier release has divided the work differently. holds
 // tells whether the checkpoint has entries under one name.
 func HasEntries(t *Transition, holds func(step string) bool) bool {
-	return convert.HasEntries(migrate.Decision(t), holds)
+	return convert.HasEntries(t, holds)
 }

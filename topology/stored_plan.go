@@ -6,7 +6,6 @@ import (
 
 	"github.com/weirstream/weir/internal/contracts/cutoff"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 )
 
 // PlanTexts caches the blueprint that each checkpoint of one attempt stores, because deriving it is
@@ -39,7 +38,7 @@ func (t *PlanTexts) Next(
 
 	b, states := p.CheckpointBlueprint(reported)
 	b.Cutoffs = cutoffs
-	blueprint.NoteSeeks(b, []byte(t.Seeks))
+	b.NoteSeeks([]byte(t.Seeks))
 	text := b.Text()
 	if !backfilling {
 		t.settled = text

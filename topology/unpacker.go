@@ -1,7 +1,6 @@
 package topology
 
 import (
-	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/released"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -43,7 +42,7 @@ type Unfolder func(stored verb.Scan, visit func(verb.Entry) error) error
 // UnfolderOf returns the Unfolder of a stage that a star join has not stored, and home, the step that
 // stores the facts, whose entries the Unfolder needs. It returns nil for any other step.
 func UnfolderOf(stored *Blueprint, step string) (_ Unfolder, home string) {
-	l := blueprint.StarOf(stored, step)
+	l := stored.StarOf(step)
 	if !l.Omits(step) {
 		return nil, ""
 	}

@@ -150,7 +150,8 @@ func (c *checkpoint) restore(plan *topology.Plan, now time.Time, o *Options) (*c
 		if t.Empty {
 			continue
 		}
-		if next.states[t.To], err = c.convert(&t, t.Converter(c.groups, plan.Groups, c.taken, now), copies); err != nil {
+		converter := topology.NewConverter(&t, c.groups, plan.Groups, c.taken, now)
+		if next.states[t.To], err = c.convert(&t, converter, copies); err != nil {
 			return nil, err
 		}
 	}

@@ -11,7 +11,6 @@ import (
 	"github.com/weirstream/weir/consumer"
 	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/internal/state/ops"
 	"github.com/weirstream/weir/sidecar/internal/state/repair"
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
@@ -276,7 +275,7 @@ func (j *Job) firstGone(list []Input) error {
 	}
 	for _, in := range list {
 		isGap := in.loss == consumer.LossAt(in.saved)
-		accepted := settings.AcceptsLoss(&j.Settings, in.loss) || isGap && inputs.AcceptsGaps(&j.Settings, in.Source, saved)
+		accepted := j.Settings.AcceptsLoss(in.loss) || isGap && inputs.AcceptsGaps(&j.Settings, in.Source, saved)
 		if in.Gone && !accepted {
 			return &goneError{in}
 		}

@@ -9,7 +9,6 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/planted"
-	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/internal/state/repair"
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
 	"github.com/weirstream/weir/topology"
@@ -40,7 +39,7 @@ func RollbackRiskKinds() []string {
 // Its outputs are those of both. It does not use Kafka.
 func (r *Rollback) repairJob() *repair.Job {
 	s := r.job.Settings
-	settings.UseVariant(&s, topology.GraphFor(s.Graph, r.saved.Plan))
+	s.UseVariant(topology.GraphFor(s.Graph, r.saved.Plan))
 	outputs := slices.Clone(r.last.Outputs)
 	for _, saved := range r.saved.Outputs {
 		if !slices.ContainsFunc(outputs, func(t checkpoint.Topic) bool { return t.Topic == saved.Topic }) {

@@ -24,7 +24,7 @@ import (
 // because it also compiles the expressions of stored plans.
 
 // CompileChecked is Compile, and also refuses a constant that cannot be converted. variables are
-// those whose values are in source. It is for Weir's compiler.
+// those whose values are in source.
 func (s *Scope) CompileChecked(source string, variables envref.Variables) (*Program, error) {
 	p, err := s.Compile(source)
 	// A failed compilation may quote the value of a variable, so an error that names it is preferred.
@@ -37,7 +37,7 @@ func (s *Scope) CompileChecked(source string, variables envref.Variables) (*Prog
 	return p, err
 }
 
-// NeverTrue reports whether constants alone make the condition p false. It is for Weir's compiler.
+// NeverTrue reports whether constants alone make the condition p false.
 func (p *Program) NeverTrue() bool {
 	if p.checked != nil {
 		return sqleval.NeverTrue(p.checked)

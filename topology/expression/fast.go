@@ -54,7 +54,7 @@ func (x *fastPath) TurnOff() { x.off = true }
 // Share makes the frame use the scans of other frames. scans may be nil.
 func (x *fastPath) Share(scans *scanshare.Table) {
 	if s := x.frame.scope; scans != nil && s.shape.Format == format.JSON {
-		x.scans, x.reader = scans, scanshare.NewReader(scans, s.members)
+		x.scans, x.reader = scans, scans.NewReader(s.members)
 	}
 }
 

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
-	"github.com/weirstream/weir/topology/internal/eval/scanshare"
 )
 
 // A step may need JSON members of a record that none of its expressions names. These methods let the
@@ -23,7 +22,7 @@ func (f *Frame) AlsoFind(names []string) (indexes []int) {
 	f.further = members[len(f.scope.members):]
 	f.spans, f.finder = make([]lazyjson.Span, len(members)), lazyjson.NewFinder(members)
 	if f.fast.scans != nil {
-		f.fast.reader = scanshare.NewReader(f.fast.scans, members)
+		f.fast.reader = f.fast.scans.NewReader(members)
 	}
 	return indexes
 }

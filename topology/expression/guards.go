@@ -170,7 +170,7 @@ func guarded(plain *Program, guards []*Program) evaluator {
 }
 
 // Excused returns p with a guard that excludes every record, so that each error of p becomes null,
-// or false for a condition. It is for Weir's compiler.
+// or false for a condition.
 func (p *Program) Excused() *Program {
 	never := &Program{general: func(*Frame) (row.Value, error) { return row.OfBool(false), nil }}
 	excused := *p
@@ -179,7 +179,7 @@ func (p *Program) Excused() *Program {
 }
 
 // CanFail reports whether p has an operation that can give an error even for arguments of the right
-// types, as 7 % n does for n = 0. It is for Weir's compiler.
+// types, as 7 % n does for n = 0.
 func (p *Program) CanFail() bool {
 	if p.checked != nil {
 		return p.checked.CanFail()
@@ -203,7 +203,7 @@ func canFail(n scalar.Node) bool {
 	return false
 }
 
-// Unguarded returns p without its guards. It is for Weir's compiler.
+// Unguarded returns p without its guards.
 func (p *Program) Unguarded() *Program {
 	if p.unguarded == nil {
 		return p
@@ -211,7 +211,7 @@ func (p *Program) Unguarded() *Program {
 	return p.unguarded
 }
 
-// Written returns the text that was compiled, including its guards. It is for Weir's compiler.
+// Written returns the text that was compiled, including its guards.
 func (p *Program) Written() string {
 	if p.unguarded == nil {
 		return p.source

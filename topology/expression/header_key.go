@@ -10,7 +10,7 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// AsKey returns p as the expression of a key. It is for Weir's compiler.
+// AsKey returns p as the expression of a key.
 //
 // Elsewhere a missing header is "", which would give all records without it one key. In a key it is
 // null, as a missing field is. It stays "" if a condition of the expression reads it.

@@ -18,7 +18,6 @@ func Parse(source string) scalar.Node {
 }
 
 // SQLText returns the text inside sql("..."), and reports whether source has that form without guards.
-// It is for Weir's compiler.
 func SQLText(source string) (text string, isSQL bool) {
 	tree, err := parser.Parse(source)
 	if err != nil || sqlText(tree.Node) == nil {

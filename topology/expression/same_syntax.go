@@ -23,7 +23,7 @@ import (
 
 // SameSyntax returns a function that reports whether a text parses to the same tree as source. It
 // needs no scope, so it also compares formulas, which are expressions that may call aggregate
-// functions, such as last(A.price) > 1. It is for Weir's compiler.
+// functions, such as last(A.price) > 1.
 func SameSyntax(source string) func(text string) bool {
 	tree := sync.OnceValue(func() scalar.Node { return ParseFormula(source) })
 	return func(text string) bool {
@@ -85,7 +85,7 @@ func (canonicalSQL) Visit(node *ast.Node) {
 }
 
 // TypedSQL checks a SQL expression in which each field states its type. It returns nil for any other
-// text. It is for Weir's compiler.
+// text.
 func TypedSQL(text string) *expr.Expr {
 	undeclared := func(string) (types.Type, error) { return types.Type{}, nil }
 	e, _ := bind.Standalone(syntax.Source(text), undeclared)

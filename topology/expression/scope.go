@@ -161,7 +161,7 @@ func (p *Program) UsesDecimals() bool { return p.decimals }
 func (p *Program) Type() row.Type { return p.result }
 
 // StaticType returns the type of the result in the detail that the type checker knows, or nil for a
-// nil program. It is for Weir's compiler.
+// nil program.
 func (p *Program) StaticType() *scalar.Type {
 	if p == nil {
 		return nil

@@ -35,7 +35,7 @@ type sqlForm struct {
 	written   string
 }
 
-// SQL returns the expression inside sql("..."), or nil. It is for Weir's compiler.
+// SQL returns the expression inside sql("..."), or nil.
 func (p *Program) SQL() *expr.Expr { return p.checked }
 
 // sqlText returns the argument of an expression of the form sql("..."), and nil for any other.
@@ -235,7 +235,6 @@ func (s *Scope) sqlTree(e *expr.Expr) scalar.Node {
 }
 
 // ReadsKafkaTimestamp reports whether p reads the Kafka timestamp even if the event time has replaced it.
-// It is for Weir's compiler.
 func (p *Program) ReadsKafkaTimestamp() bool {
 	return p.checked != nil && p.checked.Contains(expr.IsKafkaTimestamp)
 }

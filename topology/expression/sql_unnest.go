@@ -21,7 +21,7 @@ import (
 // apart for the compiler and for the fast path.
 
 // UnnestSources returns, for each field in the results of sql("UNNEST_ROWS(...)"), the argument that
-// it comes from. It returns nil for any other expression. It is for Weir's compiler.
+// it comes from. It returns nil for any other expression.
 func (s *Scope) UnnestSources(p *Program) map[string]*Program {
 	args := unnestArguments(p.SQL())
 	if args == nil {
@@ -56,11 +56,11 @@ func unnestArguments(e *expr.Expr) map[string]*expr.Expr {
 }
 
 // UnnestColumns returns the columns of the rows that p gives, or nil unless p is a SQL call of
-// UNNEST_ROWS. It is for Weir's compiler.
+// UNNEST_ROWS.
 func (p *Program) UnnestColumns() []row.Column { return UnnestColumns(p.checked) }
 
 // UnnestColumns returns the fields in the results of a call of UNNEST_ROWS as columns. It returns nil for
-// any other expression, and for nil. It is for Weir's compiler.
+// any other expression, and for nil.
 func UnnestColumns(e *expr.Expr) (columns []row.Column) {
 	if unnestArguments(e) == nil {
 		return nil

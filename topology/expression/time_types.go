@@ -27,11 +27,10 @@ import (
 func (s *Scope) CompareAsTimes(selects func(Comparison) bool) { s.asTimes = selects }
 
 // ComparesTimesAsText reports whether p compares the texts of times that may have different forms.
-// It is for Weir's compiler.
 func (p *Program) ComparesTimesAsText() bool { return p.timesAsText }
 
 // IsTime reports whether the scope knows an expression to be a timestamp or a date. It does not change
-// s. It is for Weir's compiler.
+// s.
 func (s *Scope) IsTime(source string) bool {
 	tree, err := parser.Parse(source)
 	return err == nil && s.shape.Types.TimeAmong(s.lower(source, tree.Node)) != nil

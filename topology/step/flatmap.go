@@ -37,7 +37,7 @@ func NewFlatMap(frame *expression.Frame, list *expression.Program, f format.Form
 	return &FlatMap{frame: frame, list: list, format: f, reject: reject}
 }
 
-// EmitRows makes m emit the row that appendRow makes of each element. It is for Weir's compiler.
+// EmitRows makes m emit the row that appendRow makes of each element.
 func (m *FlatMap) EmitRows(appendRow func(dst, object []byte) ([]byte, error)) {
 	m.format, m.appendRow = format.Row, appendRow
 }
@@ -46,7 +46,7 @@ func (m *FlatMap) EmitRows(appendRow func(dst, object []byte) ([]byte, error)) {
 // written counts the bytes that it has allocated in the batch, also for results that it has discarded.
 type expander func(r *record.Record, out []record.Record) (_ []record.Record, written int, ok bool)
 
-// Unwrap returns the frame, the expression and the format of m. It is for Weir's compiler.
+// Unwrap returns the frame, the expression and the format of m.
 func (m *FlatMap) Unwrap() (*expression.Frame, *expression.Program, format.Format) {
 	return m.frame, m.list, m.format
 }

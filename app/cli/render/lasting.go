@@ -20,7 +20,7 @@ func lastingLines(line func(name, format string, args ...any), sc Screen, s jobs
 	}
 
 	var attempt totals.List
-	for _, c := range jobstatus.RecordTotals(&s) {
+	for _, c := range s.RecordTotals() {
 		attempt = append(attempt, totals.Count{Cause: c.Cause, Count: c.Count})
 	}
 	var parts []string

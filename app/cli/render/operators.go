@@ -26,7 +26,7 @@ func waitLines(sc Screen, s jobstatus.Status) (lines []string) {
 		if operators[*o.Wait] == nil {
 			waits = append(waits, *o.Wait)
 		}
-		if name := jobstatus.StepName(&s, o.Operator); !slices.Contains(operators[*o.Wait], name) {
+		if name := s.StepName(o.Operator); !slices.Contains(operators[*o.Wait], name) {
 			operators[*o.Wait] = append(operators[*o.Wait], name)
 		}
 	}
@@ -66,7 +66,7 @@ func withViews(s jobstatus.Status, rows [][]string) [][]string {
 
 	wider := [][]string{append(rows[0], "VIEW OR TABLE")}
 	for _, row := range rows[1:] {
-		wider = append(wider, append(row, cmp.Or(jobstatus.LocationOf(&s, row[0]).String(), "-")))
+		wider = append(wider, append(row, cmp.Or(s.LocationOf(row[0]).String(), "-")))
 	}
 	return wider
 }

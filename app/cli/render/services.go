@@ -23,7 +23,7 @@ func outageLines(sc Screen, s jobstatus.Status) (lines []string) {
 				where = " at " + o.Instance
 			}
 			lines = append(lines, fmt.Sprintf("%s: %s%s for %s: %s",
-				jobstatus.StepName(&s, service.Operator), state, where,
+				s.StepName(service.Operator), state, where,
 				duration.Format(seconds(o.Seconds).Round(time.Second)), o.Error))
 		}
 	}
@@ -36,7 +36,7 @@ func allRetries(s jobstatus.Status) map[string]int64 {
 	maps.Copy(all, s.Retries)
 	for _, c := range s.Services {
 		if c.Retries > 0 {
-			all["service of "+jobstatus.StepName(&s, c.Operator)] += c.Retries
+			all["service of "+s.StepName(c.Operator)] += c.Retries
 		}
 	}
 	return all

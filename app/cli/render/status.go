@@ -72,7 +72,7 @@ func backlog(line func(name, format string, args ...any), s jobstatus.Status) {
 	for _, o := range s.Operators {
 		if o.WaitingForTTL > 0 {
 			line("waiting", "%s in %s until all partitions have reached their time, because a TTL depends on the order",
-				humanize.Comma(o.WaitingForTTL), jobstatus.StepName(&s, o.Operator))
+				humanize.Comma(o.WaitingForTTL), s.StepName(o.Operator))
 		}
 	}
 }
@@ -86,7 +86,7 @@ func problems(line func(name, format string, args ...any), sc Screen, s jobstatu
 		line("failure", "%s ago, attempt %d, %s: %s", age(s, f.Time), f.Attempt, f.Cause, f.Error)
 	}
 	lastingLines(line, sc, s)
-	for _, warning := range jobstatus.WithoutDamage(&s, s.Warnings) {
+	for _, warning := range s.WithoutDamage(s.Warnings) {
 		if slices.Contains(s.PastWarnings, warning) {
 			line("note", "%s", warning)
 		} else {

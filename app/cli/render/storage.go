@@ -37,7 +37,7 @@ func stateTotals(s jobstatus.Status) (totals []jobstatus.OperatorState) {
 func storedRows(s jobstatus.Status) [][]string {
 	s.States = slices.Clone(s.States)
 	for i := range s.States {
-		s.States[i].Operator = jobstatus.StepName(&s, s.States[i].Operator)
+		s.States[i].Operator = s.StepName(s.States[i].Operator)
 	}
 
 	rows := [][]string{{"STATE OF", "STORED", "GROWTH"}}

@@ -105,7 +105,7 @@ func committedText(s jobstatus.Status) string {
 	case c == nil: // a job that is starting has not asked Kafka yet
 		return "the last one is not known yet"
 	case c.IdleAt.IsZero() || len(s.Checkpoints.InProgress) > 0, // IdleAt stays until the next commit
-		len(jobstatus.InputWaits(&s)) > 0:
+		len(s.InputWaits()) > 0:
 		return fmt.Sprintf("%d committed %s ago", c.ID, age(s, c.Time))
 	default:
 		return fmt.Sprintf("%d committed %s ago, no input since then", c.ID, age(s, c.Time))

@@ -55,7 +55,7 @@ func (f *Finder) enter(n, levels int) bool {
 // elements returns the end of the valid array whose first element starts at data[at], or -1.
 func (f *Finder) elements(data []byte, at int) int {
 	for at < len(data) {
-		at = SkipWith(f, data, at)
+		at = f.Skip(data, at)
 		if at < 0 {
 			break
 		}
@@ -72,9 +72,9 @@ func (f *Finder) elements(data []byte, at int) int {
 	return -1
 }
 
-// SkipWith returns the end of the valid value that starts at data[at], or -1. f must have no names,
+// Skip returns the end of the valid value that starts at data[at], or -1. f must have no names,
 // and remembers the members of an object.
-func SkipWith(f *Finder, data []byte, at int) int {
+func (f *Finder) Skip(data []byte, at int) int {
 	if at < len(data) && data[at] == '{' {
 		return f.object(data, at, nil)
 	}

@@ -6,64 +6,18 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"time"
 	"unicode/utf8"
 
-	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 )
 
 // maxNameBytes is the length at which PostgreSQL silently cuts a name.
 const maxNameBytes = 63
 
-// Target is the compiled postgres section of a sink: a URL and the fields of a sqltable.Spec, where
-// each is documented. It does not embed that type, because topology.SinkNode has made these fields
-// public API.
+// Target is the compiled postgres section of a sink.
 type Target struct {
 	URL URL
-	// Table is where the records are written. Rejects is the table for those that the server
-	// refuses, and may be zero.
-	Table, Rejects Name
-	// Key has the columns that store the record's key, and Fields has the known fields of the
-	// values.
-	Key, Fields []schema.Field
-	KeyFormat   string
-	// Batch is the most records in a transaction, and Timeout limits its duration.
-	Batch   int
-	Timeout time.Duration
-	// OnCycle tells how the sink may write changes that wait for each other.
-	OnCycle sqltable.OnCycle
-	// KeepsRows is true if the sink leaves existing rows alone.
-	KeepsRows bool
-
-	// TextKey is true if the pipeline computes the keys as strings. Open is true if a value may
-	// have fields besides Fields. Declared is true if Fields come from the declarations of the
-	// job's sources, so that a record may have an undeclared field for which the table has no
-	// column. CutsTimes drops the digits of a time that a column cannot keep, and RefusesTimes
-	// forbids rounding them. Create permits creating the table and adding columns. SeveralClusters
-	// permits writing a table that has records of a topic of the same name in another Kafka
-	// cluster.
-	TextKey, Open, Declared, CutsTimes, Create, SeveralClusters, RefusesTimes bool
-}
-
-// NewTarget returns the target for a table in the database at url.
-func NewTarget(url URL, s *sqltable.Spec) *Target {
-	return &Target{
-		URL: url, Table: s.Table, Rejects: s.Rejects, Key: s.Key, KeyFormat: s.KeyFormat, TextKey: s.TextKey,
-		Fields: s.Fields, Open: s.Open, Declared: s.Declared, CutsTimes: s.CutsTimes, Create: s.Create,
-		SeveralClusters: s.SeveralClusters, Batch: s.Batch, Timeout: s.Timeout, RefusesTimes: s.RefusesTimes,
-		OnCycle: s.OnCycle, KeepsRows: s.KeepsRows,
-	}
-}
-
-// Spec returns a copy of t without the URL.
-func (t *Target) Spec() *sqltable.Spec {
-	return &sqltable.Spec{
-		Table: t.Table, Rejects: t.Rejects, Key: t.Key, KeyFormat: t.KeyFormat, TextKey: t.TextKey,
-		Fields: t.Fields, Open: t.Open, Declared: t.Declared, CutsTimes: t.CutsTimes, Create: t.Create,
-		SeveralClusters: t.SeveralClusters, Batch: t.Batch, Timeout: t.Timeout, RefusesTimes: t.RefusesTimes,
-		OnCycle: t.OnCycle, KeepsRows: t.KeepsRows,
-	}
+	sqltable.Spec
 }
 
 // Name is the name of a table.

@@ -38,7 +38,7 @@ func (s *Status) backfillWait(o *Operator) *Wait {
 		if table.Backfill != nil && (shared >= 0 || table.Operator == o.Operator) {
 			w := &Wait{Reason: WaitBackfill, Partition: -1, Text: fmt.Sprintf(
 				"A recomputation is passing the rows of %s to its new and changed readers: %d keys are left.",
-				StepName(s, table.Operator), table.Backfill.KeysLeft)}
+				s.StepName(table.Operator), table.Backfill.KeysLeft)}
 			if shared >= 0 {
 				w.Source = table.Sources[shared]
 			}

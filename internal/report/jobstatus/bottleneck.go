@@ -66,7 +66,7 @@ func greatest(s *Status, value func(Load) float64) Load {
 // reason.
 func bottleneck(s *Status, id, advice, format string, args ...any) *Diagnosis {
 	n := nodeOf(s, id)
-	name := StepName(s, n.Name)
+	name := s.StepName(n.Name)
 	if n.Kind == SinkNode || n.Kind == SourceNode {
 		name = string(n.Kind) + " " + n.Name
 	}

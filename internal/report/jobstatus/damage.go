@@ -58,7 +58,7 @@ func damagedResults(s *Status) *Diagnosis {
 }
 
 // WithoutDamage returns the warnings that do not repeat an entry of s.Damage.
-func WithoutDamage(s *Status, warnings []string) []string {
+func (s *Status) WithoutDamage(warnings []string) []string {
 	return slices.DeleteFunc(slices.Clone(warnings), func(w string) bool {
 		return slices.ContainsFunc(s.Damage, func(d Damage) bool { return d.Text == w })
 	})

@@ -139,7 +139,7 @@ func hasNoSubtasks(s *Status, instance string) bool {
 func describeOutages(s *Status, service Service) string {
 	o := slices.MaxFunc(service.Outages, func(a, b Outage) int { return cmp.Compare(a.Seconds, b.Seconds) })
 	return fmt.Sprintf("The service of %s has been unavailable to %s %v: %s",
-		StepName(s, service.Operator), affected(s, service.Outages), rounded(o.Seconds), quoted(o.Error))
+		s.StepName(service.Operator), affected(s, service.Outages), rounded(o.Seconds), quoted(o.Error))
 }
 
 // affected returns the words for the instances with an outage, such as "3 instances for up to". The

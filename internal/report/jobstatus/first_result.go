@@ -42,7 +42,7 @@ func (d *SilenceDetector) Observe(s *Status) (hints []string) {
 		if d.since[o.Operator].IsZero() {
 			d.since[o.Operator] = s.Time
 		}
-		found := silence{StepName(s, o.Operator), o.Wait.Reason}
+		found := silence{s.StepName(o.Operator), o.Wait.Reason}
 		if s.Time.Sub(d.since[o.Operator]) >= firstResultGrace && !d.told[found] {
 			d.told[found] = true
 			hints = append(hints, fmt.Sprintf("%s has input, but no result yet. %s", found.subject, o.Wait.Text))

@@ -32,7 +32,7 @@ func heldWithin(s *Status, o *Operator, ofSources Watermark) *Wait {
 			return &Wait{Reason: WaitRetry, Partition: -1, Text: fmt.Sprintf(
 				"Events that wait for a retry in %s hold the watermark back for all keys (events: %d, keys: %d). "+
 					"weir state shows the keys and the reasons. Fix the cause, or shorten retry.after.",
-				StepName(s, holder.Operator), r.Events, r.Keys)}
+				s.StepName(holder.Operator), r.Events, r.Keys)}
 		}
 	}
 
@@ -42,7 +42,7 @@ func heldWithin(s *Status, o *Operator, ofSources Watermark) *Wait {
 		if slices.ContainsFunc(service.Outages, blocks) && slices.Contains(upstream, service.Operator) {
 			return &Wait{Reason: WaitService, Partition: -1, Text: fmt.Sprintf(
 				"Records that wait for the service of %s hold the watermark back. It moves on once a retry succeeds.",
-				StepName(s, service.Operator))}
+				s.StepName(service.Operator))}
 		}
 	}
 	return nil

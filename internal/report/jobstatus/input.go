@@ -54,7 +54,7 @@ func (s *Status) input(level InputLevel) *InputRisk {
 // RetentionWarning describes unprocessed input that Kafka has deleted or will soon delete, or
 // returns "" if there is none. joined is put before the text, to connect it to the caller's
 // sentence.
-func RetentionWarning(s *Status, joined string) string {
+func (s *Status) RetentionWarning(joined string) string {
 	const longer = "raise the topic's retention.ms or retention.bytes now"
 	if r := s.input(InputGone); r != nil {
 		return fmt.Sprintf("%sretention has deleted input of %s-%d from offset %d on, and a restart would stop "+

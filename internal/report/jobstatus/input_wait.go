@@ -61,7 +61,7 @@ func (d *ProgressDetector) Observe(s *Status) float64 {
 // the pipeline. A backlog that the job is working off is not held up. A partition is held up by an
 // open transaction, by a broker that fails or returns nothing, or by a job that has input and makes
 // no progress.
-func InputWaits(s *Status) map[string]time.Duration {
+func (s *Status) InputWaits() map[string]time.Duration {
 	waits, ofJob := map[string]time.Duration{}, int64(recentOf(s).NoProgressSeconds)
 	for _, p := range s.Sources {
 		longest := max(p.TransactionWaitSeconds, p.UnservedSeconds, p.UnavailableSeconds)

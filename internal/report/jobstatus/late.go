@@ -37,7 +37,7 @@ func (s *Status) lateShareText(o Operator, late int64) string {
 		verb = "was"
 	}
 	return fmt.Sprintf("%d of %s %s late for %s",
-		late, counted(max(s.received(o), late), "record"), verb, StepName(s, o.Operator))
+		late, counted(max(s.received(o), late), "record"), verb, s.StepName(o.Operator))
 }
 
 func (s *Status) explainLate(n Notice) string {

@@ -59,4 +59,4 @@ func exclusionText(m Member) string {
 
 // WaitsForService reports whether the job waits because its calls to a service fail. An outage that
 // only an instance without subtasks has does not count, because that instance processes no records.
-func WaitsForService(s *Status) bool { return unavailableService(s) != nil }
+func (s *Status) WaitsForService() bool { return unavailableService(s) != nil }

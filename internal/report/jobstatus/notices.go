@@ -293,7 +293,7 @@ func (s *Status) explainNoMatch(left Notice, ended bool) string {
 	advice := s.worded("Keys match by their text, so look for quotes, other types or a missing key_format.",
 		"Check the columns in ON, and the 'key.format' of the tables.")
 	return fmt.Sprintf("%s has had no match among %s and %s. %s A join by time also needs event times that fit.",
-		StepName(s, left.Node), counted(left.Count, "left record"), counted(right, "right record"), advice)
+		s.StepName(left.Node), counted(left.Count, "left record"), counted(right, "right record"), advice)
 }
 
 // awaitsTable reports whether a table that feeds a step is loading.

@@ -11,7 +11,7 @@ import (
 
 // InputFailures reports whether some input is unread, because a login or a fetch has not succeeded.
 // long is true if they have failed for long enough for a finding.
-func InputFailures(s *Status) (failing, long bool) {
+func (s *Status) InputFailures() (failing, long bool) {
 	// The high watermark is 0 until the first fetch of an attempt.
 	fails := func(p SourcePartition) bool {
 		return p.Error != "" || p.FetchOverdue || p.HighWatermark == 0 && p.Position > 0
@@ -24,7 +24,7 @@ func InputFailures(s *Status) (failing, long bool) {
 // The attempt must have a commit.
 func uncommittedSinceOutage(s *Status) *Diagnosis {
 	since := recentOf(s).SinceOutageSeconds
-	if _, long := InputFailures(s); long || since == nil || resultAgeSeconds(s) < *since {
+	if _, long := s.InputFailures(); long || since == nil || resultAgeSeconds(s) < *since {
 		return nil
 	}
 	return &Diagnosis{Level: Degraded, Text: "The input was unreadable, and the job has not committed a checkpoint since."}

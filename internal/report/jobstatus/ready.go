@@ -8,7 +8,7 @@ import (
 )
 
 // Alive returns an error if the process should be replaced. A job that is restarting is alive.
-func Alive(s *Status) error {
+func (s *Status) Alive() error {
 	if s.State == Failed {
 		return fmt.Errorf("the job has failed permanently: %s", s.reason())
 	}
@@ -40,7 +40,7 @@ func (s *Status) Ready(within time.Duration) error {
 }
 
 // Exclusion returns a clause that says why the job excludes this instance, or "" if it does not.
-func Exclusion(s *Status) string {
+func (s *Status) Exclusion() string {
 	for _, m := range s.Members {
 		if m.Instance == s.Instance && m.LeftOut != "" {
 			return ", but this instance is excluded: " + m.LeftOut

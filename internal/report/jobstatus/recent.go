@@ -62,7 +62,7 @@ func addCount(list []RecordCount, c RecordCount) []RecordCount {
 }
 
 // RecordTotals returns the counts of the whole attempt.
-func RecordTotals(s *Status) (totals []RecordCount) {
+func (s *Status) RecordTotals() (totals []RecordCount) {
 	for _, n := range s.Notices {
 		totals = append(totals, RecordCount{Node: n.Node, Cause: n.Cause, Count: n.Count})
 	}
@@ -81,7 +81,7 @@ func RecordTotals(s *Status) (totals []RecordCount) {
 // only the totals of the attempt. All records in those totals then count as recent.
 func recentOf(s *Status) Recent {
 	if s.Recent == nil {
-		return Recent{Records: RecordTotals(s)}
+		return Recent{Records: s.RecordTotals()}
 	}
 	return *s.Recent
 }

@@ -36,7 +36,7 @@ func (s *Status) addRedactions(more map[string]string) {
 }
 
 // Redact replaces the texts that may quote records. It changes no memory that s shares.
-func Redact(s *Status) {
+func (s *Status) Redact() {
 	own := func(text string) string { return cmp.Or(s.Redactions[text], text) }
 	// An instance of an earlier release sends no redactions for the errors of its services. Such an
 	// error may still quote a record, so one without a redaction is hidden completely.

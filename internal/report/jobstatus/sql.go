@@ -22,10 +22,10 @@ func (s *Status) isSQL() bool {
 
 // StepName returns the words for a step or an operator in a message: its view and its line, or else
 // its own name.
-func StepName(s *Status, step string) string { return cmp.Or(LocationOf(s, step).String(), step) }
+func (s *Status) StepName(step string) string { return cmp.Or(s.LocationOf(step).String(), step) }
 
 // LocationOf returns the view and the line of a step or an operator. They are zero outside a script.
-func LocationOf(s *Status, step string) scriptnames.Location {
+func (s *Status) LocationOf(step string) scriptnames.Location {
 	for _, o := range s.Operators {
 		if o.Operator == step || o.Operator == stepname.Owner(step) {
 			return o.Location
@@ -40,7 +40,7 @@ func LocationOf(s *Status, step string) scriptnames.Location {
 func noticeSubject(s *Status, n Notice) string {
 	switch at := n.Location; {
 	case at.View == "":
-		return StepName(s, n.Node)
+		return s.StepName(n.Node)
 	case at.Column != "" && n.Count > 1:
 		return at.View + " (for example " + at.WithinView() + ")"
 	}

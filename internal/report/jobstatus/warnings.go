@@ -17,7 +17,7 @@ func firstWarning(s *Status) *Diagnosis {
 		return d
 	}
 
-	texts := slices.Concat(operationWarnings(s), noticeWarnings(s), WithoutDamage(s, presentWarnings(s)))
+	texts := slices.Concat(operationWarnings(s), noticeWarnings(s), s.WithoutDamage(presentWarnings(s)))
 	if len(texts) == 0 {
 		return nil
 	}

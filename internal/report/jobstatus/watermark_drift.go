@@ -149,7 +149,7 @@ func driftingWatermark(s *Status) *Diagnosis {
 		if w := s.operator(drift.Operator).Wait; w != nil && w.Partition >= 0 {
 			return &Diagnosis{Level: Degraded, Advice: w.Text, Text: fmt.Sprintf(
 				"The watermark of %s is falling behind the input, by %v in the last %v: it waits for partition %d of %s.",
-				StepName(s, drift.Operator), rounded(drift.LostSeconds), rounded(drift.Seconds), w.Partition, w.Source)}
+				s.StepName(drift.Operator), rounded(drift.LostSeconds), rounded(drift.Seconds), w.Partition, w.Source)}
 		}
 	}
 	return nil

@@ -155,7 +155,7 @@ func stalledWatermark(s *Status) *Diagnosis {
 		if w := s.operator(stall.Operator).Wait; w != nil && w.Partition >= 0 {
 			return &Diagnosis{Level: Blocked, Advice: w.Text, Text: fmt.Sprintf(
 				"The watermark of %s has not followed the input for %v: it waits for partition %d of %s.",
-				StepName(s, stall.Operator), rounded(stall.Seconds), w.Partition, w.Source)}
+				s.StepName(stall.Operator), rounded(stall.Seconds), w.Partition, w.Source)}
 		}
 	}
 	return nil

@@ -10,7 +10,6 @@ import (
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/contracts/consent"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 )
 
 // A sink's topic may lose records that its destination lacks. One value of --accept-loss must cover
@@ -190,7 +189,7 @@ func (in *incidents) value(incident int) string {
 // grant returns the grant of a partition, which covers no record yet.
 func (in *incidents) grant(partition int32) (g grant) {
 	r, used := in.reader, in.latest[partition]
-	isGiven := func(incident int) bool { return settings.AcceptsLoss(r.settings, in.value(incident)) }
+	isGiven := func(incident int) bool { return r.settings.AcceptsLoss(in.value(incident)) }
 	// Other instances may have noted the open incident already, so it can be at or below accepted.
 	for incident := in.accepted + 1; incident > used.Incident; incident-- {
 		if isGiven(incident) {

@@ -6,7 +6,6 @@ import (
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/contracts/consent"
 	"github.com/weirstream/weir/internal/remote/destination"
-	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 )
 
 // tellOrigin tells a destination.OriginAware which Kafka cluster the topic is in. Such a
@@ -27,7 +26,7 @@ func (r *reader) tellOrigin(ctx context.Context, cluster *kafka.Cluster) error {
 		return err
 	}
 	origin := destination.Origin{
-		Cluster: cluster.ID(), AcceptsLoss: settings.AcceptsLoss(s, consent.Replaced(r.sink.Topic, topic.ID)),
+		Cluster: cluster.ID(), AcceptsLoss: s.AcceptsLoss(consent.Replaced(r.sink.Topic, topic.ID)),
 	}
 	if s.ExactlyOnce() {
 		ledger, err := cluster.Topic(ctx, s.Ledger)

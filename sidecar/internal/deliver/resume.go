@@ -8,7 +8,6 @@ import (
 	"github.com/weirstream/weir/internal/contracts/consent"
 	"github.com/weirstream/weir/internal/remote/destination"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -52,7 +51,7 @@ func (r *reader) resume(ctx context.Context, cluster *kafka.Cluster) error {
 			return err
 		case !first.TopicID.Replaces(cursor.TopicID):
 			cursor.TopicID = first.TopicID // the cursor may be from before the brokers reported IDs
-		case settings.AcceptsLoss(r.settings, consent.Replaced(first.Topic, first.TopicID)):
+		case r.settings.AcceptsLoss(consent.Replaced(first.Topic, first.TopicID)):
 			r.logger.Warn("discarding the stored offset of a recreated topic because of --accept-loss",
 				"topic", first.Topic, "partition", p.number)
 			cursor = first

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/app/offline"
+	"github.com/weirstream/weir/topology"
 )
 
 // alternatives matches «ONE¦OTHER».
@@ -164,7 +165,7 @@ func TestSpellingsThatChangeStoredBytesAreMigrated(t *testing.T) {
 	} {
 		spelled := bothSpellings(operators)
 		for i, now := range spelled {
-			if out := transitionOf(comparePipelines(t, spelled[1-i], now), "out"); !out.Rewrites() {
+			if out := transitionOf(comparePipelines(t, spelled[1-i], now), "out"); !topology.Rewrites(out) {
 				t.Errorf("%s: %v", name, out.Changes)
 			}
 		}

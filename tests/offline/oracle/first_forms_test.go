@@ -172,7 +172,7 @@ func TestOnlyWindowsOfTheFirstFormAreRewritten(t *testing.T) {
 		must(t, err)
 		for _, step := range topology.Compare(stored, compile(t, c.before).Blueprint(), func(string) bool { return false }) {
 			isWindow := step.To == "o" && !strings.HasPrefix(name, "join")
-			if step.Rewrites() != isWindow || step.Empty {
+			if topology.Rewrites(&step) != isWindow || step.Empty {
 				t.Errorf("%s: %v", name, step.Changes)
 			}
 		}

@@ -42,7 +42,7 @@ func (s *S3) probeForFiles(ctx context.Context) error {
 	}
 	if s.unconditional.Load() {
 		return fmt.Errorf("the server of %s %w, so records could be written twice; "+
-			"use a server that does, or a gs:// path for Google Cloud Storage", URL(&s.options), errUnconditional)
+			"use a server that does, or a gs:// path for Google Cloud Storage", s.options.URL(), errUnconditional)
 	}
 	if err := s.requireListing(ctx); err != nil {
 		return err

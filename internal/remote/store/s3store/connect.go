@@ -94,12 +94,12 @@ func Prepare(ctx context.Context, s *S3, logger *slog.Logger) error {
 	if !s.listsUploads(ctx) {
 		s.hidesUploads.Store(true)
 		logger.Warn("the S3 server does not implement ListMultipartUploads, so Weir cannot remove the parts "+
-			"that a killed process has uploaded; let the server expire them", "store", URL(&s.options))
+			"that a killed process has uploaded; let the server expire them", "store", s.options.URL())
 	}
 	if s.unconditional.Load() {
 		logger.Warn("the S3 server does not support conditional writes (If-None-Match), "+
 			"so the checkpoint store checks before and after each write; "+
-			"concurrent writes of different content to one name would go undetected", "store", URL(&s.options))
+			"concurrent writes of different content to one name would go undetected", "store", s.options.URL())
 	}
 	return nil
 }

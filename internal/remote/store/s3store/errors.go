@@ -111,7 +111,7 @@ func (s *S3) failed(op, name string, err error) error {
 	case answer.StatusCode == http.StatusPreconditionFailed, answer.Code == minio.PreconditionFailed:
 		return fmt.Errorf("%s: %w", name, errTaken)
 	}
-	e := &S3Error{Op: op, Name: name, Store: URL(&s.options), Cause: err}
+	e := &S3Error{Op: op, Name: name, Store: s.options.URL(), Cause: err}
 	e.Hint = s.refusal(answer)
 	if notImplemented(err) {
 		e.Hint = s.lackHint(op)

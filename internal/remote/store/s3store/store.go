@@ -48,7 +48,7 @@ type S3Options struct {
 }
 
 // URL returns the location of a store as s3://BUCKET/PREFIX.
-func URL(o *S3Options) string { return strings.TrimSuffix("s3://"+o.Bucket+"/"+o.Prefix, "/") }
+func (o *S3Options) URL() string { return strings.TrimSuffix("s3://"+o.Bucket+"/"+o.Prefix, "/") }
 
 // Addressing says whether a request names the bucket in the URL's host or in its path.
 type Addressing string
@@ -139,7 +139,7 @@ func newS3(o S3Options, keys credentials.Provider) (*S3, error) {
 func (s *S3) Close() { s.wire.next.CloseIdleConnections() }
 
 // Versioned reports whether a write has shown that the bucket keeps versions.
-func Versioned(s *S3) bool { return s.versioned.Load() }
+func (s *S3) Versioned() bool { return s.versioned.Load() }
 
 func (s *S3) key(name string) string { return s.prefix + name }
 

@@ -9,7 +9,7 @@ import (
 )
 
 // Written returns the output topics and, with transactions, the ledger.
-func Written(s *Settings) []string {
+func (s *Settings) Written() []string {
 	_, topics := s.Graph.Topics()
 	if s.ExactlyOnce() {
 		topics = append(topics, s.Ledger)
@@ -19,7 +19,7 @@ func Written(s *Settings) []string {
 
 // MaxInFlight returns the number of checkpoints that can be in progress at once. Each holds a
 // transactional ID until its commit, and one more ID receives the current results.
-func MaxInFlight(c *Checkpointing) int {
+func (c *Checkpointing) MaxInFlight() int {
 	if c.Transactions == 0 {
 		return c.InFlight
 	}
@@ -27,16 +27,18 @@ func MaxInFlight(c *Checkpointing) int {
 }
 
 // AcceptsLoss reports whether --accept-loss has a value, such as the result of an error's method Loss.
-func AcceptsLoss(s *Settings, value string) bool { return consent.Given(s.AcceptLoss, value) }
+func (s *Settings) AcceptsLoss(value string) bool { return consent.Given(s.AcceptLoss, value) }
 
 // UseVariant gives s another form of its pipeline, or a part of it.
-func UseVariant(s *Settings, g *topology.Graph) { s.Compiled, s.Graph = cmp.Or(s.Compiled, s.Graph), g }
+func (s *Settings) UseVariant(g *topology.Graph) {
+	s.Compiled, s.Graph = cmp.Or(s.Compiled, s.Graph), g
+}
 
 // WriteTimeout returns how long an output partition, or the checkpoint store of a cluster member,
 // may reject writes before the attempt ends. It returns 0 with transactions, whose own timeout ends
 // the attempt. Without transactions, it is four fifths of the configured transaction timeout, the
 // point at which a job with transactions would restart.
-func WriteTimeout(s *Settings) time.Duration {
+func (s *Settings) WriteTimeout() time.Duration {
 	if s.ExactlyOnce() {
 		return 0
 	}
@@ -49,6 +51,6 @@ const maxStopPatience = 20 * time.Second
 
 // StopPatience returns how long the last checkpoint of an attempt waits for the replies of services. It
 // leaves time for the commit within the timeouts of the shutdown and of the transaction.
-func StopPatience(s *Settings) time.Duration {
+func (s *Settings) StopPatience() time.Duration {
 	return min(s.Timeouts.Shutdown*2/5, s.Timeouts.Transaction/3, maxStopPatience)
 }

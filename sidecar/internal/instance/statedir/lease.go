@@ -119,7 +119,7 @@ func (l *Lease) take(s *settings.Settings) error {
 	content.Starts = content.Starts[max(0, len(content.Starts)-loopDeaths):]
 	l.content = content
 	l.noted.Store(content.Committed)
-	l.acceptsLoss = settings.AcceptsLoss(s, lossOfCheckpoints(s, content.Losses))
+	l.acceptsLoss = s.AcceptsLoss(lossOfCheckpoints(s, content.Losses))
 	return l.write()
 }
 

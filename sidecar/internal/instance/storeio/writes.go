@@ -47,7 +47,7 @@ type Writes struct {
 func NewWrites(s *settings.Settings) *Writes {
 	w := &Writes{path: s.Checkpoint.Store.String(), state: s.State.Dir, logger: s.Logger}
 	if s.Cluster != nil {
-		w.limit = settings.WriteTimeout(s)
+		w.limit = s.WriteTimeout()
 	}
 	return w
 }

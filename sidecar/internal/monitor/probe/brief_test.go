@@ -37,7 +37,7 @@ func drawStatus(r *rand.Rand, now time.Time) jobstatus.Status {
 // A follower gets only the brief each second.
 func TestABriefLeadsToTheSameDecisionsAsItsStatus(t *testing.T) {
 	decisions := func(s jobstatus.Status) string {
-		return fmt.Sprint(s.Ready(time.Second), jobstatus.InputWaits(&s), jobstatus.WaitsForService(&s), commitIsLate(&s),
+		return fmt.Sprint(s.Ready(time.Second), s.InputWaits(), s.WaitsForService(), commitIsLate(&s),
 			slices.ContainsFunc(s.Sources, sourceStalls), slices.ContainsFunc(s.Deliveries, deliveryStalls),
 			slices.ContainsFunc(s.Deliveries, destinationStalls))
 	}

@@ -49,7 +49,7 @@ func (p *Progress) Observe(job *jobstatus.Status) {
 		return
 	}
 
-	if !slices.ContainsFunc(job.Sources, sourceStalls) && !commitIsLate(job) && !jobstatus.WaitsForService(job) {
+	if !slices.ContainsFunc(job.Sources, sourceStalls) && !commitIsLate(job) && !job.WaitsForService() {
 		p.worked = time.Now()
 	}
 }

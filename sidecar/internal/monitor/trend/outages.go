@@ -23,7 +23,7 @@ func (o *inputOutages) isRecent(now time.Time) bool {
 
 // observe returns the value for Recent.SinceOutageSeconds.
 func (o *inputOutages) observe(now time.Time, own *jobstatus.Status) *float64 {
-	failing, long := jobstatus.InputFailures(own)
+	failing, long := own.InputFailures()
 	if o.lasting || long {
 		o.lasting, o.ended = failing, now
 	}

@@ -124,7 +124,7 @@ func (w *Watcher) Fill(own *jobstatus.Status) {
 
 	own.Recent = new(jobstatus.Recent)
 	if own.Attempt == w.attempt.number { // a slow caller may bring the status of an earlier attempt
-		w.records.observe(now, jobstatus.RecordTotals(own))
+		w.records.observe(now, own.RecordTotals())
 		w.fillRunning(now, own)
 	}
 	own.Recent.Records = w.records.list(now)

@@ -185,7 +185,7 @@ func (dep *Deployment) buildWriter() {
 		Acked:  func(subtask int, n record.CheckpointID) { dep.subtasks[subtask].Written(n) },
 		Buffer: int64(set.Buffers.Sink), BatchRecords: set.Buffers.BatchRecords, BatchBytes: set.Buffers.BatchBytes,
 		Codec: set.Buffers.Compression, Linger: linger(set), RequestTimeout: set.Kafka.RequestTimeout,
-		RefusedFor: settings.WriteTimeout(set), Logger: set.Logger,
+		RefusedFor: set.WriteTimeout(), Logger: set.Logger,
 		Limits: dep.limits, Warn: dep.env.Status.Warn,
 	})
 }
@@ -313,7 +313,7 @@ func (dep *Deployment) addSubtask(ctx context.Context, i int) error {
 		Tracer: dep.env.Settings.Tracer, Skipped: dep.isSkipped, ReplayEnds: dep.deploy.ReplayEnds,
 		AllowedDelay: time.Duration(dep.deploy.Late.DelayMillis) * time.Millisecond, AllowedUntil: dep.deploy.Late.Until,
 		Alignment: dep.alignment(), Restored: dep.restored.Restored(i), Paused: len(dep.deploy.InFlight) > 0,
-		Rereads: dep.restored.Rereads(i), StopPatience: settings.StopPatience(dep.env.Settings),
+		Rereads: dep.restored.Rereads(i), StopPatience: dep.env.Settings.StopPatience(),
 		SettleTimeout:      min(task.DefaultSettleTimeout, dep.env.Settings.Timeouts.Transaction/10),
 		Synchronous:        dep.env.Settings.State.Synchronous,
 		StartingWatermarks: dep.deploy.StartingWatermarks, ReadAhead: dep.env.Settings.Buffers.ReadAhead,

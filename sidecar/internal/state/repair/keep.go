@@ -172,7 +172,7 @@ func formerTransitions(
 ) ([]topology.Transition, error) {
 	part := *s
 	kept, _ := topology.DividedGraphs(s.Graph, d)
-	settings.UseVariant(&part, kept)
+	part.UseVariant(kept)
 	return stored.Transitions(&part, stored.Checkpoint{Manifest: former})
 }
 

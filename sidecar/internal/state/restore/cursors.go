@@ -61,7 +61,7 @@ func (cf cursorFinder) storedCursors(t checkpoint.Topic) (cursors []record.Posit
 		// consumer that delivers the topic then refuses it, so that the loss is reported.
 		if !t.ID.Replaces(c.TopicID) && int(c.Partition) < t.Partitions {
 			c.TopicID = t.ID // the cursor may be from before the brokers reported IDs
-		} else if settings.AcceptsLoss(cf.settings, lossOf(c, t)) {
+		} else if cf.settings.AcceptsLoss(lossOf(c, t)) {
 			cf.settings.Logger.Warn("discarding the deliver cursors of a recreated topic because of --accept-loss",
 				"topic", t.Topic)
 			return nil

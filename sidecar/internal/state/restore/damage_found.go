@@ -171,7 +171,7 @@ func (f damageFinder) renamedSource() []damage.Entry {
 	sources := inputs.ForConsumer(f.settings, f.at.Edit, f.at.Plan.Sources, f.at.Base.Positions)
 	var found []damage.Entry
 	for i, s := range sources {
-		if !settings.AcceptsLoss(f.settings, consent.Value(subscription.SourceOf(s.Name), f.at.Edit)) {
+		if !f.settings.AcceptsLoss(consent.Value(subscription.SourceOf(s.Name), f.at.Edit)) {
 			continue
 		}
 

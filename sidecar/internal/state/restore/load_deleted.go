@@ -86,7 +86,7 @@ func (d deletedInputs) forget(ctx context.Context, p record.Position, positions 
 	case seen.ReadBy(positions):
 		d.status.Warn(fmt.Sprintf("source %s: the topic was deleted, and the job continues without it; the job had "+
 			"read it to its end, so only records from after the last fetch can be lost", p.Source))
-	case settings.AcceptsLoss(d.settings, inputs.DeletionAt(p)):
+	case d.settings.AcceptsLoss(inputs.DeletionAt(p)):
 		d.settings.Logger.Warn("forgetting a deleted topic because of --accept-loss",
 			"source", p.Source, "topic", p.Topic)
 		text := "topic " + p.Topic + " was deleted, and may have had unread records"

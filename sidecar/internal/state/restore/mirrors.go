@@ -71,7 +71,7 @@ func (c mirrorCheck) offerCopies(
 		if c.precedesCopy {
 			return &seek.RewoundError{Source: source}
 		}
-		if settings.AcceptsLoss(c.settings, cause.Loss()) {
+		if c.settings.AcceptsLoss(cause.Loss()) {
 			continue
 		}
 		option := c.copyOption(ctx, source, applied, false) // false: the job is still in its Kafka cluster
@@ -129,7 +129,7 @@ func (c mirrorCheck) replacement(
 func (c mirrorCheck) refuseOtherCluster(ctx context.Context, m *checkpoint.Manifest) error {
 	lost, err := ledgerLoss{settings: c.settings, kafka: c.kafka, layout: c.layout}.describe(ctx, m)
 	// Strange is true if no topic of the job has the ID that the checkpoint recorded.
-	if err != nil || !lost.Strange || settings.AcceptsLoss(c.settings, lost.Consent) {
+	if err != nil || !lost.Strange || c.settings.AcceptsLoss(lost.Consent) {
 		return err
 	}
 	return c.offerMove(ctx, lost, m)

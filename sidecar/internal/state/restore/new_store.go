@@ -29,7 +29,7 @@ func CheckNewStore(ctx context.Context, s *settings.Settings, brokers *kafka.Clu
 		} else if last != nil {
 			return &failure.MissingStoreError{Job: s.Job, Store: store, Checkpoint: last.Checkpoint}
 		}
-	case lease.HasCommitted() && !settings.AcceptsLoss(s, lease.LossOfCheckpoints(s)):
+	case lease.HasCommitted() && !s.AcceptsLoss(lease.LossOfCheckpoints(s)):
 		return &failure.EmptyStoreError{Job: s.Job, Store: store, Consent: lease.LossOfCheckpoints(s)}
 	}
 	return nil

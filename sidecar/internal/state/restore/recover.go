@@ -76,7 +76,7 @@ func (r recovery) fromStore(ctx context.Context, m *checkpoint.Manifest, manifes
 		r.lease.NoteCommit() // so that checkEmptyStore can tell later if the checkpoints get lost
 	} else if err := r.checkEmptyStore(ctx); err != nil {
 		var lost interface{ Loss() string }
-		isLost = errors.As(err, &lost) && settings.AcceptsLoss(r.settings, lost.Loss())
+		isLost = errors.As(err, &lost) && r.settings.AcceptsLoss(lost.Loss())
 		if !isLost {
 			return recovered{}, err
 		}

@@ -56,7 +56,7 @@ func (u unrecordedCommits) newest(ctx context.Context, ledger record.TopicID, la
 	// The checkpoint had a transaction in a ledger that is gone, so nothing tells whether it was
 	// committed. The job stops unless the administrator accepts that risk.
 	lost, err := ledgerLoss{settings: s, kafka: u.kafka, layout: u.layout}.describe(ctx, m)
-	if err == nil && !settings.AcceptsLoss(s, lost.Consent) {
+	if err == nil && !s.AcceptsLoss(lost.Consent) {
 		err = lost
 	}
 	if err != nil {

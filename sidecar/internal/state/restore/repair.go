@@ -27,7 +27,7 @@ func newRepairJob(
 	s *settings.Settings, brokers *kafka.Cluster, catalog *checkpoint.Catalog, l Layout, last *checkpoint.Manifest,
 ) *repair.Job {
 	planned := *s
-	settings.UseVariant(&planned, graphOf(s, l.Plan))
+	planned.UseVariant(graphOf(s, l.Plan))
 	return &repair.Job{
 		Settings: &planned, Kafka: brokers, Last: cmp.Or(last, new(checkpoint.Manifest)),
 		Outputs: l.Written(), Sources: l.Plan.Sources, SharedTables: task.SharedTables(l.Plan),

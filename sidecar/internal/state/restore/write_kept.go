@@ -82,7 +82,7 @@ func replayedTransitions(
 ) ([]topology.Transition, error) {
 	s := *continuing
 	_, others := topology.DividedGraphs(s.Graph, d)
-	settings.UseVariant(&s, others)
+	s.UseVariant(others)
 	list, err := stored.Transitions(&s, replayed)
 	_, list = d.Split(list)
 	return list, err

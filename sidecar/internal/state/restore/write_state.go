@@ -59,7 +59,7 @@ func (m migration) ofCheckpoint(
 		}
 		// The files can be used as they are if no entry needs converting, the number of key groups
 		// is the same, and no per-subtask copy of a lookup's table has to move (see lookupCopies).
-		if !t.Rewrites() && c.Groups == m.plan.Groups && !copies.Move(t) {
+		if !topology.Rewrites(t) && c.Groups == m.plan.Groups && !copies.Move(t) {
 			handles = append(handles, renamed(c.States, topology.StoredAs(t), t.To)...)
 			continue
 		}

@@ -25,7 +25,7 @@ func Continuing(s *settings.Settings, from State) *settings.Settings {
 		return s
 	}
 	continuing := *s
-	settings.UseVariant(&continuing, graph)
+	continuing.UseVariant(graph)
 	return &continuing
 }
 

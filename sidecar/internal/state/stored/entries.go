@@ -77,7 +77,7 @@ func (e Entries) Convert(
 		return walkErr
 	}
 
-	converter := t.Converter(e.Groups, groups, e.Taken, time.Now())
+	converter := topology.NewConverter(t, e.Groups, groups, e.Taken, time.Now())
 	converter.UseScratch(filepath.Dir(dir))
 	err := topology.ConvertAll(t, converter, walk, emit)
 	// An error from walk is either redacted already, or comes from the store and quotes no data.

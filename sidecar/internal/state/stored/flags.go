@@ -22,7 +22,7 @@ func covers(names []string, step string) bool {
 // transition may list other operators whose name also covers its losses.
 func drops(names []string, t *topology.Transition) bool {
 	named := func(step string) bool { return covers(names, step) }
-	return named(t.Name()) || slices.ContainsFunc(topology.DroppedWith(t), named)
+	return named(t.Name()) || slices.ContainsFunc(t.DroppedWith, named)
 }
 
 // flagsFor returns the restore flags of s. Where --drop-state or --accept-nulls names a view of a

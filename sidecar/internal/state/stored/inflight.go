@@ -123,7 +123,7 @@ func (f InFlight) Check(ctx context.Context, s *settings.Settings, plan *topolog
 
 	slices.Sort(e.Gone)
 	e.Gone, e.Edit = slices.Compact(e.Gone), EditOf(s, f.From)
-	if !settings.AcceptsLoss(s, e.Loss()) {
+	if !s.AcceptsLoss(e.Loss()) {
 		return Originals{}, e
 	}
 	s.Logger.Warn("dropping in-flight records because of --accept-loss", "gone", e.Gone, "records", e.Records,

@@ -93,7 +93,7 @@ func (k SinkCheck) removedDestinations(ctx context.Context) ([]record.Position, 
 // undelivered. A note may outlast its destination, and therefore counts only if the edit removes the
 // topic too.
 func (k SinkCheck) removedSinceEarlierRelease(ctx context.Context) ([]record.Position, error) {
-	written := settings.Written(k.Settings)
+	written := k.Settings.Written()
 	removed := slices.DeleteFunc(slices.Clone(k.Last.Outputs), func(t checkpoint.Topic) bool {
 		return slices.Contains(written, t.Topic)
 	})

@@ -22,7 +22,7 @@ func checkFillNames(s *settings.Settings, edit string, resuming map[string]bool,
 	for _, node := range s.Graph.Sources {
 		in := fills[node.Topic]
 		// Only a new source with fill is checked, unless --accept-loss names it.
-		if in == nil || resuming[node.Name] || settings.AcceptsLoss(s, consent.Value(node.Name, edit)) {
+		if in == nil || resuming[node.Name] || s.AcceptsLoss(consent.Value(node.Name, edit)) {
 			continue
 		}
 

@@ -69,16 +69,16 @@ func ForConsumer(
 // No flag covers a gap that appears after a partition has been read.
 func accepts(s *settings.Settings, err error, positions []record.Position) bool {
 	if gap, ok := errors.AsType[*consumer.GapError](err); ok {
-		return gap.AtStart && (settings.AcceptsLoss(s, gap.Loss()) || AcceptsGaps(s, gap.Source, positions))
+		return gap.AtStart && (s.AcceptsLoss(gap.Loss()) || AcceptsGaps(s, gap.Source, positions))
 	}
 	loss, ok := errors.AsType[sourceError](err)
-	return ok && settings.AcceptsLoss(s, loss.Loss())
+	return ok && s.AcceptsLoss(loss.Loss())
 }
 
 // AcceptsGaps reports whether --accept-loss lets a source skip the gaps that it has at the positions.
 func AcceptsGaps(s *settings.Settings, source string, positions []record.Position) bool {
 	return len(s.AcceptLoss) > 0 && slices.ContainsFunc(positions, func(p record.Position) bool {
-		return subscription.SourceOf(p.Source) == subscription.SourceOf(source) && settings.AcceptsLoss(s, consumer.LossAt(p))
+		return subscription.SourceOf(p.Source) == subscription.SourceOf(source) && s.AcceptsLoss(consumer.LossAt(p))
 	})
 }
 
@@ -109,7 +109,7 @@ func checkNames(s *settings.Settings, edit string, planned []topology.Source, po
 	for _, p := range positions {
 		// The source of p still exists and reads from Kafka, but from none of its earlier topics.
 		if node := Node(s.Graph, p.Source); node != nil && node.File == nil && !resuming[node.Name] &&
-			!settings.AcceptsLoss(s, consent.Value(node.Name, edit)) {
+			!s.AcceptsLoss(consent.Value(node.Name, edit)) {
 			topic := cmp.Or(node.Topic, node.TopicPattern)
 			return &consumer.RenamedError{Source: node.Name, Old: p.Topic, New: topic, Edit: edit}
 		}

@@ -39,7 +39,7 @@ func backlogsOf(b *Blueprint, g *dag.Graph) map[string]Backlog {
 	backlogs := map[string]Backlog{}
 	for i := range g.Operators {
 		if step := g.BacklogStep(&g.Operators[i]); step != "" {
-			backlogs[step] = DescribeInput(b, &g.Operators[i])
+			backlogs[step] = b.DescribeInput(&g.Operators[i])
 		}
 	}
 	if len(backlogs) == 0 {
@@ -50,12 +50,12 @@ func backlogsOf(b *Blueprint, g *dag.Graph) map[string]Backlog {
 
 // DescribeInput describes the records that reach o. b must come from Of, because a parsed blueprint
 // has no graph.
-func DescribeInput(b *Blueprint, o *dag.OperatorNode) (in Backlog) {
+func (b *Blueprint) DescribeInput(o *dag.OperatorNode) (in Backlog) {
 	// skips is true if a source upstream decodes only some fields, so that a record may lack
 	// others.
 	skips := false
 	for _, s := range b.graph.Sources {
-		if !Reaches(b, s.Name, o.Inputs()) {
+		if !b.Reaches(s.Name, o.Inputs()) {
 			continue
 		}
 		skips = skips || s.Decoding.CanSkip() && s.Decoding.Fields != nil
@@ -82,7 +82,7 @@ func DescribeInput(b *Blueprint, o *dag.OperatorNode) (in Backlog) {
 }
 
 // BacklogIn describes the records that can wait in a step of b because of a TTL, if any can.
-func BacklogIn(b *Blueprint, step string) (Backlog, bool) {
+func (b *Blueprint) BacklogIn(step string) (Backlog, bool) {
 	// A sorted copy is a second run of a step that takes its records in the order of time. That of
 	// a running aggregate has the same Backlog as its original. Any other sorted copy waits for the
 	// watermark, and has none.
@@ -96,9 +96,9 @@ func BacklogIn(b *Blueprint, step string) (Backlog, bool) {
 // ShownTables returns the state tables of a step of b, for the command weir state. The description
 // of the state lacks the format of queued records. ShownTables therefore takes the layout of the
 // queue's entries (Parts) from the Backlog.
-func ShownTables(b *Blueprint, step string, state verb.State) []verb.TableSpec {
+func (b *Blueprint) ShownTables(step string, state verb.State) []verb.TableSpec {
 	all := state.Tables()
-	backlog, _ := BacklogIn(b, step)
+	backlog, _ := b.BacklogIn(step)
 	shown := keyed.QueueTable(keyed.Input{Values: backlog.Values, Changes: backlog.Changes})
 	if queue := tables.Find(all, shown.Name); queue != nil && backlog.Values.Format != "" {
 		queue.Parts = shown.Parts

@@ -35,10 +35,6 @@ import (
 // document lists all that is stored. Before a comparison, the restore adds facts that are not
 // stored, through the methods Note... and fields such as InFlight.
 //
-// Package topology exports the type Blueprint, with all its exported fields and methods. To stay out
-// of the public API, many fields are therefore unexported, and are read by functions of this package
-// in place of methods.
-//
 // ../doc.go defines "lane", "shortcut", "backfill" and "sorted copy".
 
 // Blueprint is the job graph that checkpoints and savepoints store. It has enough detail to decide
@@ -246,7 +242,7 @@ func Of(g *dag.Graph) *Blueprint {
 	b.InMillis = g.IsInMillis
 	b.Reordered = g.JoinOrder != ""
 	// Compiler is still nil, so SettingsOf returns the defaults, which need not be stored.
-	if g.Settings != SettingsOf(b) {
+	if g.Settings != b.Settings() {
 		b.Compiler = new(g.Settings)
 	}
 
@@ -287,19 +283,19 @@ func Of(g *dag.Graph) *Blueprint {
 	return b
 }
 
-// GraphOf returns the graph that b describes, and nil for a parsed blueprint.
-func GraphOf(b *Blueprint) *dag.Graph { return b.graph }
+// Graph returns the graph that b describes, and nil for a parsed blueprint.
+func (b *Blueprint) Graph() *dag.Graph { return b.graph }
 
-// ViewsOf returns the SQL view and the clause that each operator of b comes from.
-func ViewsOf(b *Blueprint) map[string]scriptnames.Place { return b.views }
+// Views returns the SQL view and the clause that each operator of b comes from.
+func (b *Blueprint) Views() map[string]scriptnames.Place { return b.views }
 
 // DeclaresUpserts reports whether the SQL script of b has a primary key for an output topic. It is
 // false for a plan that was stored without upsert_topics.
-func DeclaresUpserts(b *Blueprint, topic string) bool { return slices.Contains(b.upsertTopics, topic) }
+func (b *Blueprint) DeclaresUpserts(topic string) bool { return slices.Contains(b.upsertTopics, topic) }
 
-// VerbsOf returns the verbs of the graph of b. For a parsed blueprint it returns nil, which stands
+// Verbs returns the verbs of the graph of b. For a parsed blueprint it returns nil, which stands
 // for the built-in verbs.
-func VerbsOf(b *Blueprint) *dag.Registry { return cmp.Or(b.graph, &dag.Graph{}).Verbs }
+func (b *Blueprint) Verbs() *dag.Registry { return cmp.Or(b.graph, &dag.Graph{}).Verbs }
 
 // tableKey returns the key expression that a sink itself applies to a table. It returns "" if there
 // is none, or if an operator sets that key for the sink; see check/sink_key.go.
@@ -486,14 +482,14 @@ func (b *Blueprint) NoteOffsets(source string) {
 }
 
 // NoteSeeks stores the requests that the job has applied to its sources. checkpoint.SeeksIn reads them.
-func NoteSeeks(b *Blueprint, seeks json.RawMessage) { b.seeks = seeks }
+func (b *Blueprint) NoteSeeks(seeks json.RawMessage) { b.seeks = seeks }
 
 // NoteRejectedNonFinite tells a stored blueprint that its release took NaN and the infinities for
 // record errors.
-func NoteRejectedNonFinite(b *Blueprint) { b.rejectedNonFinite = true }
+func (b *Blueprint) NoteRejectedNonFinite() { b.rejectedNonFinite = true }
 
 // RejectedNonFinite reports whether NoteRejectedNonFinite was called for b.
-func RejectedNonFinite(b *Blueprint) bool { return b.rejectedNonFinite }
+func (b *Blueprint) RejectedNonFinite() bool { return b.rejectedNonFinite }
 
 // NoteClocks tells a stored blueprint which sources had event time, and how far its checkpoint has
 // read the tables among them.
@@ -522,32 +518,32 @@ func (b *Blueprint) NoteInFlight(files ...record.InFlight) {
 
 // HadEventTime reports whether a source of a stored blueprint had event time. known is false unless
 // NoteClocks has given b a position of that source.
-func HadEventTime(b *Blueprint, source string) (timed, known bool) {
+func (b *Blueprint) HadEventTime(source string) (timed, known bool) {
 	timed, known = b.timed[source]
 	return timed, known
 }
 
 // Loading reports whether a table with event time has read only a part of its initial rows.
-func Loading(b *Blueprint, source string) bool { return slices.Contains(b.loading, source) }
+func (b *Blueprint) Loading(source string) bool { return slices.Contains(b.loading, source) }
 
 // Resumes reports whether a source of a later pipeline continues from the offsets that are stored
 // with b. It does if b has a source of that name that reads Kafka, or if NoteOffsets has found the
 // offsets of a removed one.
-func Resumes(b *Blueprint, source string) bool {
+func (b *Blueprint) Resumes(source string) bool {
 	s := b.Source(source)
 	return s != nil && s.File == "" || slices.Contains(b.removed, source)
 }
 
 // Reaches reports whether the results of a source or an operator reach one of the given streams. A
 // stream reaches itself.
-func Reaches(b *Blueprint, origin string, streams []string) bool {
-	return slices.Contains(Skipping(b, streams, func(o *OperatorBlueprint) bool { return o.Name != origin }), origin)
+func (b *Blueprint) Reaches(origin string, streams []string) bool {
+	return slices.Contains(b.Skipping(streams, func(o *OperatorBlueprint) bool { return o.Name != origin }), origin)
 }
 
 // Skipping walks upstream from streams, past each operator for which skip is true. It returns the
 // sources and operators at which it stops. For orders -> filter -> map, skipping both operators
 // turns [map] into [orders].
-func Skipping(b *Blueprint, streams []string, skip func(*OperatorBlueprint) bool) (origins []string) {
+func (b *Blueprint) Skipping(streams []string, skip func(*OperatorBlueprint) bool) (origins []string) {
 	all := slices.Clone(streams)
 	for i := 0; i < len(all); i++ {
 		o := b.Operator(all[i])
@@ -564,7 +560,7 @@ func Skipping(b *Blueprint, streams []string, skip func(*OperatorBlueprint) bool
 
 // Predecessor returns the operator of b that an operator of a later pipeline continues, or nil.
 // name is the name of the later operator, and previously is its former name, or "".
-func Predecessor(b *Blueprint, name, previously string) *OperatorBlueprint {
+func (b *Blueprint) Predecessor(name, previously string) *OperatorBlueprint {
 	was := b.Operator(name)
 	// Prefer the operator with the former name if it has state, or if b has none with the new name.
 	// Once the job has taken a checkpoint under the new name, no state is stored under the former
@@ -588,7 +584,7 @@ func (b *Blueprint) Operator(name string) *OperatorBlueprint {
 }
 
 // StarOf returns the star in which a step of b has stored its state, or nil. b may be nil.
-func StarOf(b *Blueprint, step string) *star.Layout {
+func (b *Blueprint) StarOf(step string) *star.Layout {
 	for i := 0; b != nil && i < len(b.Operators); i++ {
 		if l := b.Operators[i].Star; l.Index(step) >= 0 { // Index returns -1 if l is nil
 			return l

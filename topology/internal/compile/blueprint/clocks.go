@@ -45,7 +45,7 @@ func clocksOf(b *Blueprint, g *dag.Graph) map[string]clock {
 
 	clocks := map[string]clock{}
 	for i := range g.Sources {
-		if s := &g.Sources[i]; s.ShowsEventTime() && Reaches(b, s.Name, readers) {
+		if s := &g.Sources[i]; s.ShowsEventTime() && b.Reaches(s.Name, readers) {
 			clocks[s.Name] = clockOf(s)
 		}
 	}
@@ -80,7 +80,9 @@ func kafkaTimesOf(g *dag.Graph) (names []string) {
 // SortsByKafkaTime reports whether a source uses event time only to sort its records by their Kafka
 // timestamps. If an edit removes that event time, the records keep the same times; see
 // kafkaTimesOf.
-func SortsByKafkaTime(b *Blueprint, source string) bool { return slices.Contains(b.kafkaTimes, source) }
+func (b *Blueprint) SortsByKafkaTime(source string) bool {
+	return slices.Contains(b.kafkaTimes, source)
+}
 
 // keptTimestampsOf names the sources with time.timestamp: keep. Sinks and expressions see their
 // Kafka timestamps, and not their event times.
@@ -96,7 +98,7 @@ func keptTimestampsOf(g *dag.Graph) (names []string) {
 // ShowedEventTime reports whether sinks and expressions saw the event time of a source as its
 // timestamp. Whether a source had event time is stored with its offsets, which Blueprint.NoteClocks
 // passes to b. known is false if b has got no offsets of the source.
-func ShowedEventTime(b *Blueprint, source string) (showed, known bool) {
-	had, known := HadEventTime(b, source)
+func (b *Blueprint) ShowedEventTime(source string) (showed, known bool) {
+	had, known := b.HadEventTime(source)
 	return had && !slices.Contains(b.KeptTimestamps, source), known
 }

@@ -29,6 +29,6 @@ func conversionsIn(g *dag.Graph) (all conversions) {
 }
 
 // ConversionsOf returns the conversion of each column of a step's stored rows. Plan version 1 has none.
-func ConversionsOf(b *Blueprint, step string) map[string]dbcolumn.Conversion {
+func (b *Blueprint) ConversionsOf(step string) map[string]dbcolumn.Conversion {
 	return b.conversions[step]
 }

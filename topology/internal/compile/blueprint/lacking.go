@@ -9,8 +9,8 @@ package blueprint
 // definition has changed. The columns of a join begin with "left." or "right.".
 type Lacking map[string][]string
 
-// LackingOf returns the unread columns that are null or outdated in the rows stored with b.
-func LackingOf(b *Blueprint) Lacking { return b.lacking }
+// Lacking returns the unread columns that are null or outdated in the rows stored with b.
+func (b *Blueprint) Lacking() Lacking { return b.lacking }
 
 // SetLacking makes b list the columns that its stored rows lack.
-func SetLacking(b *Blueprint, l Lacking) { b.lacking = l }
+func (b *Blueprint) SetLacking(l Lacking) { b.lacking = l }

@@ -7,7 +7,7 @@ import "slices"
 // so that a later plan can tell which of them had net changes before.
 
 // SetNetted stores the topics that get net changes. Plan version 2 and earlier ones lack that list.
-func SetNetted(b *Blueprint, topics []string) { b.nettedTopics = topics }
+func (b *Blueprint) SetNetted(topics []string) { b.nettedTopics = topics }
 
 // IsNetted reports whether the pipeline of b writes net changes to a topic.
-func IsNetted(b *Blueprint, topic string) bool { return slices.Contains(b.nettedTopics, topic) }
+func (b *Blueprint) IsNetted(topic string) bool { return slices.Contains(b.nettedTopics, topic) }

@@ -16,7 +16,7 @@ import (
 
 // ColumnPickers returns the texts of the expressions that columnPickers has found for b. They are
 // not stored, so a blueprint that was parsed from a checkpoint has none.
-func ColumnPickers(b *Blueprint) []string { return b.pickers }
+func (b *Blueprint) ColumnPickers() []string { return b.pickers }
 
 // columnPickers returns the expressions of o that pick a column of a row by a computed name, such as
 // value[name]. They may read any column, but their stored meanings do not list the columns.

@@ -51,7 +51,7 @@ func readingsIn(g *dag.Graph) (all map[string]Reading) {
 }
 
 // ChosenSchemas returns the text of the readings, without the latest versions of a registry.
-func ChosenSchemas(b *Blueprint) (text string) {
+func (b *Blueprint) ChosenSchemas() (text string) {
 	for _, source := range slices.Sorted(maps.Keys(b.readings)) {
 		for _, s := range []*reading.Schema{b.readings[source].Key, b.readings[source].Row} {
 			if s != nil && !s.IsLatest {
@@ -64,4 +64,4 @@ func ChosenSchemas(b *Blueprint) (text string) {
 }
 
 // ReadingOf returns how a source of b has decoded its records. It is zero in a plan before version 6.
-func ReadingOf(b *Blueprint, source string) Reading { return b.readings[source] }
+func (b *Blueprint) ReadingOf(source string) Reading { return b.readings[source] }

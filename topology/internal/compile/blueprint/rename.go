@@ -14,7 +14,7 @@ import "slices"
 //
 // Some fields keep the old names: OperatorBlueprint.Previously and KeptBy, and Blueprint.views,
 // conversions and repeatable.
-func RenameSteps(b *Blueprint, renamed func(step string) string) {
+func (b *Blueprint) RenameSteps(renamed func(step string) string) {
 	all := func(steps []string) (names []string) {
 		for _, step := range steps {
 			names = append(names, renamed(step))

@@ -27,11 +27,11 @@ type repeatable struct {
 // below it were made by an earlier pipeline, which the blueprint no longer describes.
 type Floors map[string]map[int32]int64
 
-// FloorsOf returns the floors of the in-flight records that are stored with b.
-func FloorsOf(b *Blueprint) Floors { return b.repeatable.Floors }
+// Floors returns the floors of the in-flight records that are stored with b.
+func (b *Blueprint) Floors() Floors { return b.repeatable.Floors }
 
 // SetFloors makes b store the offsets below which no record may be read again.
-func SetFloors(b *Blueprint, f Floors) { b.repeatable.Floors = f }
+func (b *Blueprint) SetFloors(f Floors) { b.repeatable.Floors = f }
 
 // repeatableOf returns the zero value unless records can wait for a service. A graceful stop of any
 // other pipeline leaves no in-flight records.
@@ -73,14 +73,14 @@ func streamClocks(g *dag.Graph) map[string]*clock {
 }
 
 // Repeatable reports whether a record may pass an operator of b a second time.
-func Repeatable(b *Blueprint, operator string) bool {
+func (b *Blueprint) Repeatable(operator string) bool {
 	return slices.Contains(b.repeatable.Operators, operator)
 }
 
 // Rereadable reports whether the new graph g may read records of a source a second time. before
 // describes the pipeline that has read them first. The source must be a stream with the same event
 // time in both.
-func Rereadable(before *Blueprint, g *dag.Graph, source string) bool {
+func (before *Blueprint) Rereadable(g *dag.Graph, source string) bool {
 	was, had := before.repeatable.Sources[source]
 	is, has := streamClocks(g)[source]
 	// A nil clock is a stream without event time, which matches only another such stream.
@@ -91,4 +91,4 @@ func Rereadable(before *Blueprint, g *dag.Graph, source string) bool {
 }
 
 // AllowsRereads reports whether any source of b can be Rereadable.
-func AllowsRereads(b *Blueprint) bool { return len(b.repeatable.Sources) > 0 }
+func (b *Blueprint) AllowsRereads() bool { return len(b.repeatable.Sources) > 0 }

@@ -21,6 +21,6 @@ func (b *Blueprint) checkSQLRules() error {
 	return nil
 }
 
-// SettingsOf returns the settings with which the pipeline of b was compiled. A blueprint that
+// Settings returns the settings with which the pipeline of b was compiled. A blueprint that
 // stores none has the defaults for its SQLRules.
-func SettingsOf(b *Blueprint) written.Settings { return written.SettingsOr(b.Compiler, b.SQLRules) }
+func (b *Blueprint) Settings() written.Settings { return written.SettingsOr(b.Compiler, b.SQLRules) }

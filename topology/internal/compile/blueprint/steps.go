@@ -44,10 +44,10 @@ func decodedKeysOf(g *dag.Graph) (keys map[string]string) {
 }
 
 // DecodedKey describes how a source decodes its Kafka keys. It returns "" if they stay as they are.
-func DecodedKey(b *Blueprint, source string) string { return b.decodedKeys[source] }
+func (b *Blueprint) DecodedKey(source string) string { return b.decodedKeys[source] }
 
 // Clone returns a copy of b in which the fields of operators and sinks may be assigned.
-func Clone(b *Blueprint) *Blueprint {
+func (b *Blueprint) Clone() *Blueprint {
 	c := *b
 	c.Operators, c.Sinks = slices.Clone(b.Operators), slices.Clone(b.Sinks)
 	return &c
@@ -55,7 +55,7 @@ func Clone(b *Blueprint) *Blueprint {
 
 // Sides returns the inputs of o by side. The right one is nil unless o is a join, which is the only
 // operator that stores dag.SecondInputArg.
-func Sides(o *OperatorBlueprint) [2][]string {
+func (o *OperatorBlueprint) Sides() [2][]string {
 	if _, joins := o.StateArgs[dag.SecondInputArg]; !joins || len(o.From) < 2 {
 		return [2][]string{o.From}
 	}
@@ -65,7 +65,7 @@ func Sides(o *OperatorBlueprint) [2][]string {
 
 // InsertBeforeReaders adds an operator or a stage to b, and keeps the topological order. The stage
 // total.rows goes before the first element that has total in From, or else to the end.
-func InsertBeforeReaders(b *Blueprint, added OperatorBlueprint) {
+func (b *Blueprint) InsertBeforeReaders(added OperatorBlueprint) {
 	owner := stepname.Owner(added.Name)
 	at := slices.IndexFunc(b.Operators, func(o OperatorBlueprint) bool { return slices.Contains(o.From, owner) })
 	if at < 0 {

@@ -66,7 +66,7 @@ func StateOf(r *dag.Registry, o *OperatorBlueprint) (verb.State, error) {
 }
 
 // SetState replaces the state description of o by an edited result of StateOf.
-func SetState(o *OperatorBlueprint, state verb.State) {
+func (o *OperatorBlueprint) SetState(state verb.State) {
 	if layout, ok := state.(*aggregate.Layout); ok && o.State != nil {
 		o.State = layout
 		return
@@ -76,17 +76,17 @@ func SetState(o *OperatorBlueprint, state verb.State) {
 
 // Aggregates reports whether o is an aggregate of any kind, whose results summarize its input
 // records and do not copy them.
-func Aggregates(o *OperatorBlueprint) bool {
+func (o *OperatorBlueprint) Aggregates() bool {
 	name, _, _ := strings.Cut(o.StateKind, "/")
 	return o.State != nil || name == "aggregate"
 }
 
 // Accumulators returns the fields of an aggregate over a stream, such as n: count(). It returns nil
 // for any other operator.
-func Accumulators(o *OperatorBlueprint) (fields accumulate.Fields) {
+func (o *OperatorBlueprint) Accumulators() (fields accumulate.Fields) {
 	// Mirrors names the tables from which the state is made, so an aggregate that has any does not
 	// read a stream.
-	if o == nil || !Aggregates(o) || len(o.Mirrors) > 0 {
+	if o == nil || !o.Aggregates() || len(o.Mirrors) > 0 {
 		return nil
 	}
 	if o.State != nil {

@@ -7,7 +7,7 @@ import "github.com/weirstream/weir/topology/internal/runtime/star"
 
 // IsWasteful reports whether the stored star l is such a star. It is false if the entries cannot be
 // read.
-func IsWasteful(b *Blueprint, l *star.Layout) bool {
+func (b *Blueprint) IsWasteful(l *star.Layout) bool {
 	census := star.NewCensus(l)
 	suspects := census.Suspects()
 	if b.SampleStar == nil || len(suspects) == 0 {

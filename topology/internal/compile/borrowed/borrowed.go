@@ -43,7 +43,7 @@ func Rows(b *blueprint.Blueprint, table string, lists keyed.Entries, groups int)
 // step. It fails with ErrVersion if holder is no top, or does not list the columns of its rows.
 // step appears only in that error.
 func TopState(b *blueprint.Blueprint, holder, step string) (*top.State, error) {
-	stored, err := blueprint.StateOf(blueprint.VerbsOf(b), cmp.Or(b.Operator(holder), new(blueprint.OperatorBlueprint)))
+	stored, err := blueprint.StateOf(b.Verbs(), cmp.Or(b.Operator(holder), new(blueprint.OperatorBlueprint)))
 	if err != nil {
 		return nil, err
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
-	"github.com/weirstream/weir/topology/internal/compile/migrate"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
 )
 
 // A repair ends with two states: the former one from before the repair, and the replayed one. This
@@ -42,7 +42,7 @@ func Divide(b *blueprint.Blueprint, topics, incomplete []string) Division {
 			d.Owners = append(d.Owners, name)
 		}
 	}
-	for _, o := range blueprint.GraphOf(b).Operators {
+	for _, o := range b.Graph().Operators {
 		if !d.Keeps(o.Name) && d.rekeysForKeptReaders(b, &o) {
 			d.Owners, d.KeepsRekeying = append(d.Owners, o.Name), true
 		}
@@ -73,7 +73,7 @@ func (d Division) rekeysForKeptReaders(b *blueprint.Blueprint, o *dag.OperatorNo
 	}
 
 	readers := 0
-	for _, reader := range blueprint.GraphOf(b).Operators {
+	for _, reader := range b.Graph().Operators {
 		if !slices.Contains(reader.Inputs(), o.Name) {
 			continue
 		}
@@ -87,7 +87,7 @@ func (d Division) rekeysForKeptReaders(b *blueprint.Blueprint, o *dag.OperatorNo
 
 // readsAny reports whether stream is one of the sources, or lies downstream of one.
 func readsAny(b *blueprint.Blueprint, stream string, sources []string) bool {
-	return slices.ContainsFunc(sources, func(source string) bool { return blueprint.Reaches(b, source, []string{stream}) })
+	return slices.ContainsFunc(sources, func(source string) bool { return b.Reaches(source, []string{stream}) })
 }
 
 // Uncovered returns a step with state that reads an incomplete source and feeds no sink, or "".
@@ -135,7 +135,7 @@ func feeding(b *blueprint.Blueprint, topics ...string) map[string]bool {
 
 	owners := map[string]bool{}
 	// Skipping visits each operator upstream, and returns the sources at which the walk ends.
-	sources := blueprint.Skipping(b, streams, func(o *blueprint.OperatorBlueprint) bool {
+	sources := b.Skipping(streams, func(o *blueprint.OperatorBlueprint) bool {
 		owners[stepname.Owner(o.Name)] = true
 		return true
 	})
@@ -182,7 +182,7 @@ func Continued(g *dag.Graph, d Division) *dag.Graph {
 }
 
 // Split returns the transitions of the kept steps, and all others.
-func (d Division) Split(list []migrate.Transition) (kept, others []migrate.Transition) {
+func (d Division) Split(list decision.List) (kept, others decision.List) {
 	for _, t := range list {
 		if d.Keeps(t.To) {
 			kept = append(kept, t)

@@ -8,7 +8,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
-	"github.com/weirstream/weir/topology/internal/compile/migrate"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/setup"
 )
 
@@ -21,7 +21,7 @@ import (
 // Obstacle returns a kept topic whose query cannot continue from its stored state, and the reason.
 // Both are empty if all can. before is the stored plan, now is the new one, and list compares the
 // stored plan with the result of Continued.
-func (d Division) Obstacle(before, now *blueprint.Blueprint, list []migrate.Transition) (topic, reason string) {
+func (d Division) Obstacle(before, now *blueprint.Blueprint, list decision.List) (topic, reason string) {
 	for _, topic := range d.Topics {
 		q := query{Division: d, before: before, now: now, was: feeding(before, topic), is: feeding(now, topic)}
 		reason := cmp.Or(q.otherInput(), q.lostState(list), q.sharedTable(), q.replayedView(), q.sharedKeyForm(list))
@@ -41,7 +41,7 @@ type query struct {
 }
 
 // subject returns the name of a step for messages to the user.
-func (q *query) subject(step string) string { return blueprint.GraphOf(q.now).Names.Subject(step) }
+func (q *query) subject(step string) string { return q.now.Graph().Names.Subject(step) }
 
 // otherInput finds a source whose records in the new pipeline differ from those that the former
 // state has seen.
@@ -49,7 +49,7 @@ func (q *query) otherInput() string {
 	// If the former job cut timestamps to milliseconds (before.InMillis), and the new script keeps more
 	// digits, the former state does not match the new records. g.InMillis or g.DigitsMatter is set if
 	// the script has columns with more digits; see ../check/millis.go.
-	if g := blueprint.GraphOf(q.now); q.before.InMillis && (g.InMillis != nil || g.DigitsMatter) {
+	if g := q.now.Graph(); q.before.InMillis && (g.InMillis != nil || g.DigitsMatter) {
 		return "its stored timestamps have only three digits of a second"
 	}
 	for _, is := range q.now.Sources {
@@ -63,7 +63,7 @@ func (q *query) otherInput() string {
 }
 
 // lostState finds a step whose former state does not simply continue in the new pipeline.
-func (q *query) lostState(list []migrate.Transition) string {
+func (q *query) lostState(list decision.List) string {
 	for i := range list {
 		t := &list[i]
 		// From is the stored step and To the new one. Losses discard state, and Nulls are columns
@@ -80,13 +80,13 @@ func (q *query) lostState(list []migrate.Transition) string {
 		}
 		// The rule StoredRowsWereNotRejected asks for a check of a table's rows. It would not run if
 		// the replay computes that table, and would come too late otherwise.
-		if t.ChecksValues() && blueprint.RejectedNonFinite(q.before) {
+		if t.ChecksValues() && q.before.RejectedNonFinite() {
 			return fmt.Sprintf("the former release may have left out rows of %s with NaN or an infinity; "+
 				"upgrade Weir in a deployment of its own", q.subject(t.Name()))
 		}
 		// The restore would have to process stored data again: it would send on the records that wait
 		// in the step's state (Forwards), or scan a table for the step (BackfillOf).
-		if migrate.Forwards(t) || migrate.BackfillOf(list[i:i+1]) != nil {
+		if t.Actions.Forwards() || decision.List(list[i:i+1]).Backfill() != nil {
 			return fmt.Sprintf("the stored records of %s would have to be processed again", q.subject(t.Name()))
 		}
 	}
@@ -127,14 +127,14 @@ func (q *query) replayedView() string {
 // The replay starts without state, so its operators use form 1. The former state of a kept operator
 // may have form 0. Operators that share a key expression must use the same form, so restoring that
 // state would switch them to form 0 too. They could then not find the keys that the replay stored.
-func (q *query) sharedKeyForm(list []migrate.Transition) string {
+func (q *query) sharedKeyForm(list decision.List) string {
 	own, _ := q.Split(list)
-	own = slices.DeleteFunc(own, func(t migrate.Transition) bool { return !q.is[stepname.Owner(t.To)] })
+	own = slices.DeleteFunc(own, func(t decision.Transition) bool { return !q.is[stepname.Owner(t.To)] })
 	// during has the key forms of the replay, in which no step continues. after has the forms once
 	// the kept steps of this query are restored.
-	during, after := dag.KeyRules{Graph: blueprint.GraphOf(q.now)}, dag.KeyRules{Graph: blueprint.GraphOf(q.now)}
+	during, after := dag.KeyRules{Graph: q.now.Graph()}, dag.KeyRules{Graph: q.now.Graph()}
 	setup.KeepKeyForms(&during, nil)
-	setup.KeepKeyForms(&after, migrate.Decisions(own))
+	setup.KeepKeyForms(&after, own)
 
 	for _, name := range during.Canonical {
 		if !q.Keeps(name) && !slices.Contains(after.Canonical, name) {

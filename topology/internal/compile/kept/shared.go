@@ -8,7 +8,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
-	"github.com/weirstream/weir/topology/internal/compile/migrate"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 )
 
@@ -37,7 +37,7 @@ func (d Division) shared(b *blueprint.Blueprint, topic string) []string {
 // to no query. The step would take its state from the replay, while the steps that feed it may
 // restore their former state.
 func (d Division) SharedTotals(b *blueprint.Blueprint, topic string) string {
-	g := blueprint.GraphOf(b)
+	g := b.Graph()
 	for _, o := range causesOf(g, topic) {
 		// The replay can change the rows of o if o stores a table, or the totals of an aggregate
 		// over a stream (State). An operator with UniqueKey is exempt: it computes nothing, and
@@ -82,7 +82,7 @@ func causesOf(g *dag.Graph, topic string) (causes []*dag.OperatorNode) {
 // feedsSink reports whether the results of the owner of step reach a sink.
 func feedsSink(b *blueprint.Blueprint, step string) bool {
 	return slices.ContainsFunc(b.Sinks, func(k blueprint.SinkBlueprint) bool {
-		return blueprint.Reaches(b, stepname.Owner(step), k.From)
+		return b.Reaches(stepname.Owner(step), k.From)
 	})
 }
 
@@ -93,7 +93,7 @@ func feedsSink(b *blueprint.Blueprint, step string) bool {
 // not had that order. The replay may release it while the kept query is muted (muted.go), so the
 // order would never reach the kept topic.
 func (d Division) SharedWait(b *blueprint.Blueprint, topic string) string {
-	g := blueprint.GraphOf(b)
+	g := b.Graph()
 	for _, name := range d.shared(b, topic) {
 		if canWait(b, name) {
 			return "records can wait in " + g.Names.Subject(name) + ", which it shares with a query that is rolled back"
@@ -109,7 +109,7 @@ func (d Division) SharedWait(b *blueprint.Blueprint, topic string) string {
 // for the readers that need the order of time. The table of a source with event time sorts too,
 // unless it takes its changes on arrival (ImmediateRows).
 func canWait(b *blueprint.Blueprint, name string) bool {
-	g := blueprint.GraphOf(b)
+	g := b.Graph()
 	if o := g.Operator(name); o != nil {
 		return o.FollowsTime() || o.Order != nil || o.Compiled.Async || b.Operator(name).Copied
 	}
@@ -139,9 +139,9 @@ func (d Division) Unused(b *blueprint.Blueprint) map[string]bool {
 // Needed returns list without the transitions of steps that serve only kept topics. list compares
 // saved, the plan of the savepoint at which the replay starts, with now. A kept query need not fit
 // that savepoint.
-func (d Division) Needed(saved, now *blueprint.Blueprint, list []migrate.Transition) []migrate.Transition {
+func (d Division) Needed(saved, now *blueprint.Blueprint, list decision.List) decision.List {
 	wasUnused, isUnused := d.Unused(saved), d.Unused(now)
-	return slices.DeleteFunc(slices.Clone(list), func(t migrate.Transition) bool {
+	return slices.DeleteFunc(slices.Clone(list), func(t decision.Transition) bool {
 		return isUnused[stepname.Owner(t.To)] || t.To == "" && wasUnused[stepname.Owner(t.From)]
 	})
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
-	"github.com/weirstream/weir/topology/internal/compile/migrate"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 )
@@ -30,7 +29,7 @@ import (
 // OnlyTables returns a copy of a stored plan with only the given sources and their rows. It also
 // clears the fields Cutoffs and Backlogs, which describe windows and TTLs of the removed operators.
 func OnlyTables(stored *blueprint.Blueprint, sources []string) *blueprint.Blueprint {
-	b := blueprint.Clone(stored)
+	b := stored.Clone()
 	b.Sources = slices.DeleteFunc(slices.Clone(b.Sources), func(s blueprint.SourceBlueprint) bool {
 		return !slices.Contains(sources, s.Name)
 	})
@@ -52,7 +51,7 @@ func IsStepOf(destination string, sources []string) bool {
 // NeedsOnlyRows reports whether the stored rows of a source determine the results of all its
 // readers, so that a replay need not read its topic again. The parameter now is the new pipeline,
 // and list compares it with a stored plan that OnlyTables has reduced.
-func NeedsOnlyRows(now *blueprint.Blueprint, source string, list []migrate.Transition) bool {
+func NeedsOnlyRows(now *blueprint.Blueprint, source string, list decision.List) bool {
 	// A warning about a field concerns its stored values, as when the source now decodes a decimal
 	// in another way. Only reading the topic again corrects those.
 	misreadsColumn := func(c decision.Change) bool { return c.Warning && c.Field != "" }
@@ -64,7 +63,7 @@ func NeedsOnlyRows(now *blueprint.Blueprint, source string, list []migrate.Trans
 		}
 	}
 
-	g, work := blueprint.GraphOf(now), migrate.BackfillOf(list)
+	g, work := now.Graph(), list.Backfill()
 	// scanned has the source, and each table that is computed from its rows, directly or not.
 	scanned := map[string]bool{source: true}
 	for i := range g.Operators {

@@ -79,13 +79,13 @@ func (q *queries) sameStream(was, is string, read fields) bool {
 // and decoding of keys. The function Options describes its other settings, which a blueprint lacks.
 func sameSource(before, now *blueprint.Blueprint, name string) bool {
 	was, is := before.Source(name), now.Source(name)
-	return was != nil && is != nil && *was == *is && blueprint.DecodedKey(before, name) == blueprint.DecodedKey(now, name)
+	return was != nil && is != nil && *was == *is && before.DecodedKey(name) == now.DecodedKey(name)
 }
 
 // sameDecoding reports whether the schemas of a source give the keys and the given fields the same
 // values. A new version in a registry is no edit.
 func (q *queries) sameDecoding(source string, read fields) bool {
-	was, is := blueprint.ReadingOf(q.before, source), blueprint.ReadingOf(q.now, source)
+	was, is := q.before.ReadingOf(source), q.now.ReadingOf(source)
 	matters := func(d reading.Difference) bool { return len(d.Path) == 0 || read.has(d.Path[0]) }
 	return (reading.FollowsRegistry(was.Key, is.Key) || reading.Compare(was.Key, is.Key) == nil) &&
 		(reading.FollowsRegistry(was.Row, is.Row) || !slices.ContainsFunc(reading.Compare(was.Row, is.Row), matters))

@@ -37,7 +37,7 @@ func (p *planner) mergeVerb(o *dag.OperatorNode) {
 	// keys is not held back, because the left rows would be joined without it until the barrier.
 	st, isDimension := &p.plan.Steps[len(p.plan.Steps)-1], netting.Dimensions(p.graph)[o.Name]
 	st.New = dag.Configure(st.New, func(s *dag.StepSetup) { s.IsDimension = isDimension })
-	physical.AllowMerging(st, nil) // the verb merges by itself, and needs no operator behind it
+	st.AllowMerging(nil) // the verb merges by itself, and needs no operator behind it
 }
 
 // keepCausesApart forbids merging before each step whose sources differ in on_error. A failing row
@@ -55,7 +55,7 @@ func (p *planner) keepCausesApart() {
 			}
 		}
 	}
-	physical.ForbidMergingBefore(p.plan, mixed)
+	p.plan.ForbidMergingBefore(mixed)
 }
 
 // markMergeableOutputs tells the job for which topics it must decide whether to merge.
@@ -65,7 +65,7 @@ func (p *planner) markMergeableOutputs() {
 		writesRows := func(k dag.SinkNode) bool { return k.Writes(o.Topic) && p.graph.WritesRows(&k) }
 		o.Rows = o.Netted || slices.ContainsFunc(p.graph.Sinks, writesRows)
 	}
-	physical.MarkMergeableOutputs(p.plan)
+	p.plan.MarkMergeableOutputs()
 }
 
 // prepareSequence tells the stage Sequence that has just been added whether an earlier step may
@@ -78,7 +78,7 @@ func (p *planner) prepareSequence() {
 	plan.Steps[i].New = func(ctx dag.OperatorContext) (verb.Operator, error) {
 		// Whether steps merge is decided for each attempt. It depends on Aligned, the promise that no
 		// barrier of the attempt overtakes records.
-		ctx.Merges = physical.HandlesMerged(plan, i, ctx.Aligned)
+		ctx.Merges = plan.HandlesMerged(i, ctx.Aligned)
 		return build(ctx)
 	}
 }
@@ -99,7 +99,7 @@ func (p *planner) mergeRows(owner string) {
 	}
 
 	isDimension, unions := netting.Dimensions(p.graph)[owner], p.carryUnions[owner]
-	physical.AllowMerging(&p.plan.Steps[len(p.plan.Steps)-1], func(ctx dag.OperatorContext) verb.Operator {
+	p.plan.Steps[len(p.plan.Steps)-1].AllowMerging(func(ctx dag.OperatorContext) verb.Operator {
 		rows, _ := ctx.State(stage.RowsTable) // the stage has opened it, and nil only gets the largest limit
 		o := netchange.Options{Sources: ctx.Sources, CarriesUnions: unions}
 		return netchange.NewChangeBatch(o, tables.MergeLimit(rows), isDimension)

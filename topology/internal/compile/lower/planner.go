@@ -390,7 +390,7 @@ func (p *planner) verbStep(o *dag.OperatorNode, v dag.Validation) physical.Step 
 	// input has event time.
 	st.Timed = o.UsesWatermarks() && (p.full || o.In.Timed || o.Compiled.Time != verb.InOrderWithExpiry)
 	st.EventTime, st.Async = o.Out.Timed, o.Compiled.Async
-	physical.SetPartials(&st, partials(o))
+	st.SetPartials(partials(o))
 	st.Retries = o.Compiled.Retries
 	// Two optimizations apply here. A top that has the only copy of its table's rows (Lends) may
 	// merge changes for its sink (shortcut/net.go). A top or a map may leave columns null that

@@ -110,7 +110,7 @@ func (p *planner) applyPace() {
 // the verb needs no setting. An operator that ignores watermarks is marked as passive. Sources
 // whose records meet only in passive steps need not wait for each other's watermarks.
 func paceOperatorStep(st *physical.Step, o *dag.OperatorNode) {
-	physical.SetPassive(st, o.IgnoresWatermarks())
+	st.SetPassive(o.IgnoresWatermarks())
 
 	switch {
 	case st.Role == dag.RoleRows:

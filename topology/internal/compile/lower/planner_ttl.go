@@ -44,7 +44,7 @@ func (p *planner) paceSteps() {
 		// record.Front. A step needs it to sort a backlog. If no record can be late for a step or
 		// downstream of it (Settles), the step also follows the front. It can then emit the last
 		// records of a quiet topic, which the watermark never passes.
-		physical.SetUsesFront(st, paced.TTL > 0 || paced.Settles && physical.NeedsWatermark(st) && p.hasEventTime(st))
+		st.SetUsesFront(paced.TTL > 0 || paced.Settles && st.NeedsWatermark() && p.hasEventTime(st))
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 )
 
 // Here an edit adds an aggregate function. The stored counts continue, and the sums start empty.
-// doc.go describes the phases that Decide runs.
+// doc.go describes the phases that Compare runs.
 //
 // Example:
 //
@@ -35,16 +35,7 @@ import (
 // only the stored plan (before) has. A sorted copy, which is a second run of a step for the readers
 // that need the order of time, is listed right after its original if it has state. sameKeys reports
 // whether the user has declared that an operator's new key expression yields the same keys.
-func Compare(before, now *blueprint.Blueprint, sameKeys func(operator string) bool) (list []Transition) {
-	for _, t := range Decide(before, now, sameKeys) {
-		list = append(list, publish(&t))
-	}
-	return list
-}
-
-// Decide decides what becomes of each step's state after an edit. It returns the internal form of
-// what Compare returns, which also names the broken rules.
-func Decide(before, now *blueprint.Blueprint, sameKeys func(operator string) bool) decision.List {
+func Compare(before, now *blueprint.Blueprint, sameKeys func(operator string) bool) decision.List {
 	// If an earlier release has stored the plan, convert it to the form of this release first.
 	conversion := match.Released(before, now)
 	c := match.Plans(conversion.Before, conversion.Now)

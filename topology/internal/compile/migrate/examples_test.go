@@ -39,7 +39,7 @@ func TestEachExampleBreaksItsRule(t *testing.T) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			edited := compile(t, d, '+').Blueprint()
 			var out strings.Builder
-			for _, step := range migrate.Decide(storedPlan(t, d), edited, func(string) bool { return false }) {
+			for _, step := range migrate.Compare(storedPlan(t, d), edited, func(string) bool { return false }) {
 				broken = append(broken, step.History.Broken...)
 				describe(&out, &step)
 			}

@@ -56,7 +56,7 @@ func (p *Plan) DeadLetter(name string, r *record.Record, cause error) record.Rec
 	}
 	// The error may name a field that the SQL compiler has generated. Names.Failure replaces that
 	// name by the column of the script.
-	text := NamesOf(p).Failure(name, cause).Error()
+	text := p.ScriptNames().Failure(name, cause).Error()
 	about := [][2]string{{errorHeader, clip.Middle(text, MaxErrorBytes)}, {"weir.operator", name}}
 	if r.Source >= 0 && int(r.Source) < len(p.Sources) {
 		source := p.Sources[r.Source]
@@ -68,15 +68,15 @@ func (p *Plan) DeadLetter(name string, r *record.Record, cause error) record.Rec
 		}
 	}
 	about = append(about, [2]string{"weir.reason", string(deadletter.ReasonOf(cause))})
-	about = append(about, deadletter.LocationHeaders(NamesOf(p).Locate(name, cause))...)
+	about = append(about, deadletter.LocationHeaders(p.ScriptNames().Locate(name, cause))...)
 	for _, h := range about {
 		dead.Headers = append(dead.Headers, record.Header{Key: []byte(h[0]), Value: []byte(h[1])})
 	}
 	return dead
 }
 
-// NamesOf returns the names of the script of p, or nil without a script.
-func NamesOf(p *Plan) *scriptnames.Names {
+// ScriptNames returns the names of the script of p, or nil without a script.
+func (p *Plan) ScriptNames() *scriptnames.Names {
 	if p.keyRules == nil {
 		return nil
 	}

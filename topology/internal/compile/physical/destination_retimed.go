@@ -93,10 +93,10 @@ func cutColumns(name string) (step string, row keyed.Values) {
 }
 
 // GainsEventTime reports whether the records for a retimed destination were stored without event time.
-func GainsEventTime(d *Destination) bool { return !strings.Contains(d.Name, TimedMark) }
+func (d *Destination) GainsEventTime() bool { return !strings.Contains(d.Name, TimedMark) }
 
 // AddedColumns names the columns that are null in the converted records of d.
-func AddedColumns(d *Destination) []string {
+func (d *Destination) AddedColumns() []string {
 	if d.columns == nil {
 		return nil
 	}

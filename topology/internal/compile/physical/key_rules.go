@@ -35,8 +35,8 @@ func (p *Plan) SetFloors(f blueprint.Floors) { p.floors = f }
 // the job's history. It also lists the topics that get net changes.
 func (p *Plan) Blueprint() *blueprint.Blueprint {
 	b := blueprint.Of(p.keyRules.Graph)
-	blueprint.SetLacking(b, p.lacking)
-	blueprint.SetFloors(b, p.floors)
+	b.SetLacking(p.lacking)
+	b.SetFloors(p.floors)
 	// Canonical names the operators that have the new key form.
 	for _, name := range p.keyRules.Canonical {
 		b.Operator(name).KeyForm = blueprint.CanonicalKeyForm
@@ -46,7 +46,7 @@ func (p *Plan) Blueprint() *blueprint.Blueprint {
 		// The blueprint must describe the state as it is stored, so it omits that primary key.
 		b.Operator(name).PrimaryKey = nil
 	}
-	blueprint.SetNetted(b, netting.Topics(p.keyRules.Graph))
+	b.SetNetted(netting.Topics(p.keyRules.Graph))
 	p.noteShortcuts(b)
 	return b
 }

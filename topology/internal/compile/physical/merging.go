@@ -13,12 +13,12 @@ import (
 
 // AllowMerging marks a step whose intermediate results no output needs. merger builds the operator
 // through which those results pass. It is nil if the verb itself merges them.
-func AllowMerging(s *Step, merger func(dag.OperatorContext) verb.Operator) {
+func (s *Step) AllowMerging(merger func(dag.OperatorContext) verb.Operator) {
 	s.merges, s.merger = true, merger
 }
 
 // ForbidMergingBefore undoes AllowMerging for the given steps, and for all that lead to them.
-func ForbidMergingBefore(p *Plan, steps map[int]bool) {
+func (p *Plan) ForbidMergingBefore(steps map[int]bool) {
 	if len(steps) == 0 {
 		return
 	}
@@ -37,7 +37,7 @@ func ForbidMergingBefore(p *Plan, steps map[int]bool) {
 //
 // Nor does a step merge if it leads to a topic that may have rows which the state does not explain;
 // see package inherited.
-func Merges(p *Plan, i int, aligned bool) bool {
+func (p *Plan) Merges(i int, aligned bool) bool {
 	if !p.Steps[i].merges || !aligned || p.Unmerged || p.OutputsInherited || p.Backfill != nil {
 		return false
 	}
@@ -47,7 +47,7 @@ func Merges(p *Plan, i int, aligned bool) bool {
 }
 
 // MarkMergeableOutputs sets Output.Mergeable. Call it once the steps that may merge are final.
-func MarkMergeableOutputs(p *Plan) {
+func (p *Plan) MarkMergeableOutputs() {
 	var merging []Target
 	for i := range p.Steps {
 		if p.Steps[i].merges {
@@ -64,7 +64,7 @@ func MarkMergeableOutputs(p *Plan) {
 }
 
 // NewMerger returns the operator through which the results of a step pass, or nil. It has no state.
-func NewMerger(s *Step, ctx dag.OperatorContext) verb.Operator {
+func (s *Step) NewMerger(ctx dag.OperatorContext) verb.Operator {
 	if s.merger == nil || !ctx.Merges {
 		return nil
 	}
@@ -73,11 +73,11 @@ func NewMerger(s *Step, ctx dag.OperatorContext) verb.Operator {
 
 // HandlesMerged reports whether step i may get or make a row that stands for several changes. That
 // holds downstream of a step that merges, and for a step whose verb merges its own results.
-func HandlesMerged(p *Plan, i int, aligned bool) bool {
+func (p *Plan) HandlesMerged(i int, aligned bool) bool {
 	var targets []Target
 	for at := range p.Steps {
 		switch {
-		case !Merges(p, at, aligned):
+		case !p.Merges(at, aligned):
 		// The verb of step i merges by itself. With a merger, the merging comes only after the
 		// step.
 		case at == i && p.Steps[i].merger == nil:

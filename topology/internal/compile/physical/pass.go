@@ -40,7 +40,7 @@ func NewPassage(
 	p *Plan, now time.Time, reject func(*record.Record, error) error, arrive func(Target, []record.Record) error,
 ) *Passage {
 	ctx := dag.OperatorContext{
-		Groups: p.Groups, Reject: reject, Late: reject, Sources: SourceNames(p),
+		Groups: p.Groups, Reject: reject, Late: reject, Sources: p.SourceNames(),
 		Now:        func() time.Time { return now },
 		Owns:       func(record.KeyGroup) bool { return true },
 		SourceName: func(source int32) string { return subscription.SourceOf(p.Sources[source].Name) },
@@ -50,7 +50,7 @@ func NewPassage(
 }
 
 // SourceNames returns the names of the sources, indexed by record.Record.Source.
-func SourceNames(p *Plan) (names []string) {
+func (p *Plan) SourceNames() (names []string) {
 	for i := range p.Sources {
 		names = append(names, p.Sources[i].Name)
 	}

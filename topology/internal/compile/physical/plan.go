@@ -204,22 +204,22 @@ const (
 )
 
 // SetUsesFront sets the result of UsesFront.
-func SetUsesFront(s *Step, uses bool) { s.usesFront = uses }
+func (s *Step) SetUsesFront(uses bool) { s.usesFront = uses }
 
 // UsesFront reports whether a step follows the record.Front, which tells how far the sources have
 // read Kafka. Unlike the watermark, the front passes the last records of a quiet topic.
-func UsesFront(s *Step) bool { return s.usesFront }
+func (s *Step) UsesFront() bool { return s.usesFront }
 
 // SetPassive marks a step in which nothing waits for the watermark. Sources whose records meet only
 // in such a step can ignore each other's watermarks.
-func SetPassive(s *Step, passive bool) { s.passive = passive }
+func (s *Step) SetPassive(passive bool) { s.passive = passive }
 
 // NeedsWatermark reports whether results or expiry in a step wait for the watermark.
-func NeedsWatermark(s *Step) bool { return s.Timed && !s.passive }
+func (s *Step) NeedsWatermark() bool { return s.Timed && !s.passive }
 
 // SetPartials sets Step.partials, the format of the partial results that a step can take from a
 // combiner.
-func SetPartials(s *Step, prefix string) { s.partials = prefix }
+func (s *Step) SetPartials(prefix string) { s.partials = prefix }
 
 // Late returns what becomes of a late record of the given source.
 func (s *Step) Late(source int32) Rejection { return rejectionOf(s.Lates, source) }

@@ -18,7 +18,7 @@ func (in Input) Definition(column string) (definition steps.Tree) {
 	// (Origins.Fields). Skipping returns the nearest streams upstream of such steps. A union gives
 	// several.
 	passes := func(o *blueprint.OperatorBlueprint) bool { return o.Step.Passes && o.Step.Origins.Fields == nil }
-	for i, name := range blueprint.Skipping(in.Pipeline, in.Streams, passes) {
+	for i, name := range in.Pipeline.Skipping(in.Streams, passes) {
 		t := definitionIn(in.Pipeline, in.Pipeline.Operator(name), column)
 		// All streams must state a type, and the same one.
 		if t.Type == "" || i > 0 && t.Type != definition.Type {
@@ -52,5 +52,5 @@ func definitionIn(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint, column
 	if side < 0 || field == "" {
 		return t
 	}
-	return Input{b, blueprint.Sides(o)[side]}.Definition(field)
+	return Input{b, o.Sides()[side]}.Definition(field)
 }

@@ -53,7 +53,7 @@ func dependsOn(name string, parts ...*Term) *Term {
 }
 
 // joins reports whether o has a second input.
-func joins(o *blueprint.OperatorBlueprint) bool { return blueprint.Sides(o)[verb.Right] != nil }
+func joins(o *blueprint.OperatorBlueprint) bool { return o.Sides()[verb.Right] != nil }
 
 // pairsSuffix follows the name of a join in the name of the stream that its expressions read. That
 // stream has fields such as left.id.
@@ -74,7 +74,7 @@ func (r *tracer) joinOf(streams []string) *blueprint.OperatorBlueprint {
 // so those also depend on which right rows exist.
 func (r *tracer) sideField(join *blueprint.OperatorBlueprint, path, as string) *Term {
 	side, name, _ := strings.Cut(path, ".")
-	inputs := blueprint.Sides(join)
+	inputs := join.Sides()
 	if side == dag.SideNames[verb.Left] {
 		return r.field(inputs[verb.Left], name, as)
 	}

@@ -133,7 +133,7 @@ func (l *Lineage) Key(step *blueprint.OperatorBlueprint) Identity {
 // sideKey returns the identity of the key that one side of o sets, or else of the one that it
 // receives.
 func (l *Lineage) sideKey(o *blueprint.OperatorBlueprint, side int) Identity {
-	streams := blueprint.Sides(o)[side]
+	streams := o.Sides()[side]
 	switch key := o.Step.Keys[side]; {
 	case key.Given():
 		return l.tree(key.Typed(), nil, func(p part) Identity { return l.read(streams, p) })
@@ -155,7 +155,7 @@ type scope func(part) Identity
 // scopeOf returns the scope of the verb of o. In a join, left.id reads one field of a side, and
 // left alone reads that side's whole value. A name without a side depends on both inputs.
 func (l *Lineage) scopeOf(o *blueprint.OperatorBlueprint) scope {
-	inputs := blueprint.Sides(o)
+	inputs := o.Sides()
 	return func(p part) Identity {
 		side, field := expression.SideOf(p.name)
 		switch {
@@ -257,7 +257,7 @@ func (l *Lineage) ofSource(source string, p part) Identity {
 	case p.op != steps.Attribute:
 		return derived("field " + p.name + ":" + l.plan.Times[source+"."+p.name])
 	case p.name == dag.RecordKey:
-		return derived("key:" + blueprint.DecodedKey(l.plan, source))
+		return derived("key:" + l.plan.DecodedKey(source))
 	}
 	return derived(fmt.Sprint("value:", l.plan.Times))
 }

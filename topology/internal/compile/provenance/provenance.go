@@ -74,7 +74,7 @@ func KeyValue(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *Term {
 	}
 	// Decimal is part of the term, because the string "1.50" and the decimal 1.50 are different keys.
 	key := o.Step.Keys[verb.Left]
-	return call(fmt.Sprint("key with decimals: ", key.Decimal), Value(b, blueprint.Sides(o)[verb.Left], key.Tree))
+	return call(fmt.Sprint("key with decimals: ", key.Decimal), Value(b, o.Sides()[verb.Left], key.Tree))
 }
 
 // Selection returns what decides which records of the sources reach the streams. For a filter over
@@ -228,7 +228,7 @@ func (r *tracer) result(o *blueprint.OperatorBlueprint, name, as string) *Term {
 	// The column of a lookup only copies a field of its left side, as left.id does. Copied returns
 	// the name of the field if the tree is a bare field outside of SQL, and otherwise "".
 	case side == verb.Left && left != "" && r.lookup(o) != nil:
-		return r.field(blueprint.Sides(o)[verb.Left], left, as)
+		return r.field(o.Sides()[verb.Left], left, as)
 	// The map computes the column in SQL, which gives the tree a type, and the reader's type holds
 	// each of its values.
 	case maps && c.Tree.Type != "" && holds(as, c.Tree.Type):
@@ -267,7 +267,7 @@ func (r *tracer) selection(streams []string) *Term {
 		case o.Step.Kind == steps.Map, r.guesses && o.Step.OnlyEdits():
 			return r.selection(o.From)
 		case l != nil && l.OneForEach():
-			return r.selection(blueprint.Sides(o)[verb.Left])
+			return r.selection(o.Sides()[verb.Left])
 		case o.Step.Kind == steps.Filter:
 			return call("filter", r.value(o.From, o.Step.Own().Tree), r.selection(o.From))
 		case r.guesses:
@@ -287,7 +287,7 @@ type joinState interface {
 
 // lookup returns the state of o if that is a lookup, and otherwise nil.
 func (r *tracer) lookup(o *blueprint.OperatorBlueprint) joinState {
-	state, _ := blueprint.StateOf(blueprint.VerbsOf(r.pipeline), o) // an unknown state is no lookup
+	state, _ := blueprint.StateOf(r.pipeline.Verbs(), o) // an unknown state is no lookup
 	if j, ok := state.(joinState); ok && j.LooksUp() {
 		return j
 	}

@@ -32,7 +32,7 @@ func (l *Lineage) resultKey(o *blueprint.OperatorBlueprint) Identity {
 	// The results get back the key that the left record had before the step. For example, an order
 	// is joined by its shop, and the result has the order's ID as its key again.
 	case s.ResultKey == steps.LeftKey:
-		return l.formerKey(blueprint.Sides(o)[verb.Left])
+		return l.formerKey(o.Sides()[verb.Left])
 	// A shallow lineage (see KeyExpression) does not follow a key to its inputs, so only the verb
 	// counts.
 	case l.shallow:
@@ -185,7 +185,7 @@ func (l *Lineage) wholeInput(o *blueprint.OperatorBlueprint) Identity {
 	var parts []Identity
 	switch inputs := o.Step.Inputs; {
 	case joins(o):
-		for _, streams := range blueprint.Sides(o) {
+		for _, streams := range o.Sides() {
 			parts = append(parts, l.read(streams, wholeValue))
 		}
 	// Step.Inputs is empty if the state holds no input records, so the columns are unknown. An

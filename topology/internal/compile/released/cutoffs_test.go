@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/internal/contracts/cutoff"
-	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 )
 
 func TestStoredCutoffsAreReadAndWrittenAgain(t *testing.T) {
@@ -21,7 +20,7 @@ func TestStoredCutoffsAreReadAndWrittenAgain(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		lacking := blueprint.LackingOf(b)
+		lacking := b.Lacking()
 		if got := b.Cutoffs["daily"]; got == nil || *got != want || len(b.Operators) > 0 || len(lacking) != 1 {
 			t.Fatalf("%s gives the cutoff %+v, the operators %v and the added fields %v",
 				text, got, b.Operators, lacking)

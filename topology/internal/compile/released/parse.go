@@ -32,7 +32,7 @@ func Parse(text []byte) (*blueprint.Blueprint, error) {
 		}
 	}
 	if stored, _ := VersionOf(text); stored < firstWithNonFinite { // inCurrentVersion has checked it
-		blueprint.NoteRejectedNonFinite(b)
+		b.NoteRejectedNonFinite()
 	}
 	return b, nil
 }

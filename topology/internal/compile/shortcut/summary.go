@@ -55,7 +55,7 @@ func (g *graph) summaryFor(j *storingJoin, side int) *summary {
 
 		for _, toRows := range g.pathsTo(j.Sides[side].From[0]) {
 			if g.equal(toRows.start, toAggregate.start) {
-				fields := blueprint.Accumulators(blueprint.Of(g.Graph).Operator(o.Name))
+				fields := blueprint.Of(g.Graph).Operator(o.Name).Accumulators()
 				return &summary{o, key, fields, toRows, toAggregate, toJoin}
 			}
 		}

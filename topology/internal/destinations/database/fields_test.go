@@ -18,7 +18,7 @@ func tableOf(t *testing.T, declared, options string) *sqltable.Spec {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return c.Graph.Sinks[0].Postgres.Spec()
+	return &c.Graph.Sinks[0].Postgres.Spec
 }
 
 // More than 6 digits would make create choose a text column.

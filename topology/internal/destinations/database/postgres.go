@@ -38,7 +38,7 @@ func compilePostgres(c *kind.Compiler, given verb.Arg, sink *kind.Sink) kind.Com
 	checkOtherTables(c, given, table, func(other Postgres) bool {
 		return url.Reveal() != "" && other.URL.Reveal() == url.Reveal()
 	})
-	return Postgres{postgres.NewTarget(url, table)}
+	return Postgres{&postgres.Target{URL: url, Spec: *table}}
 }
 
 // Postgres is the compiled section postgres.
@@ -46,8 +46,8 @@ type Postgres struct{ *postgres.Target }
 
 // Describe implements kind.Compiled.
 func (p Postgres) Describe() destination.Target {
-	target := describe("PostgreSQL", p.Spec())
-	target.Open = func(env destination.Env) destination.Destination { return sqlsink.Postgres(p.URL, p.Spec(), env) }
+	target := describe("PostgreSQL", new(p.Spec))
+	target.Open = func(env destination.Env) destination.Destination { return sqlsink.Postgres(p.URL, new(p.Spec), env) }
 	target.Probe = func(ctx context.Context) error { return pgdial.Probe(ctx, p.URL) }
 	return target
 }

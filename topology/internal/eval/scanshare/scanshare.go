@@ -123,7 +123,7 @@ type Reader struct {
 }
 
 // NewReader returns a reader of the named members.
-func NewReader(t *Table, names []string) *Reader {
+func (t *Table) NewReader(names []string) *Reader {
 	t.readers++
 	if t.sources == nil {
 		t.sources = map[int32]*source{}

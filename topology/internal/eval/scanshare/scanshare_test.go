@@ -9,7 +9,7 @@ import (
 
 func TestOnlyTheValuesOfTheCurrentBatchAreShared(t *testing.T) {
 	var table Table
-	a, b := NewReader(&table, []string{"a"}), NewReader(&table, []string{"b"})
+	a, b := table.NewReader([]string{"a"}), table.NewReader([]string{"b"})
 	expect := func(reader *Reader, r record.Record, want string) {
 		t.Helper()
 		got, out := "own scan", make([]lazyjson.Span, 1)

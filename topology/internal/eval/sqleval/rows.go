@@ -177,7 +177,7 @@ func (e *Elements) Each(collection row.Value, visit func(element row.Value) erro
 // array has from 1 to len(e.ends) elements, and no space between them.
 func (e *Elements) locate(text []byte) (ends []int) {
 	for n, at := 0, skipText(text, 0, "["); at >= 0 && n < len(e.ends); n++ {
-		e.ends[n] = lazyjson.SkipWith(&e.rows, text, at)
+		e.ends[n] = e.rows.Skip(text, at)
 		if skipText(text, e.ends[n], "]") == len(text) {
 			return e.ends[:n+1]
 		}

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/stepname"
-	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/borrowed"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
@@ -102,7 +101,7 @@ func unfoldedStar(t *decision.Transition, step string) *star.Layout {
 	if step == t.From && (action.Has[action.KeepStar](t.Actions) || t.Marking() == stage.MarkKeys) {
 		return nil
 	}
-	return blueprint.StarOf(t.Checkpoint.Plan, step)
+	return t.Checkpoint.Plan.StarOf(step)
 }
 
 // asCompared returns a Walk that gives each stored step the entries that the migration rules assume,

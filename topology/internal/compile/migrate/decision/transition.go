@@ -18,9 +18,7 @@ import (
 
 // Transition is what becomes of one step. Each phase of a comparison adds to it or replaces it.
 type Transition struct {
-	// The first group of fields, down to Remedy, is copied into the public type migrate.Transition.
-	//
-	// From is the name of the stored step, and To that of the new one.
+	// From is the name of the stored step, or "" for a new one. To is that of the new step, or "".
 	From, To string
 	// Changes[0] is about the step as a whole.
 	Changes []Change
@@ -133,3 +131,12 @@ func (t *Transition) Inherited() (all []*action.WaitingRecords) {
 func (t *Transition) Source() string {
 	return cmp.Or(action.Get[action.ReadFrom](t.Actions).Step, t.From)
 }
+
+// ChecksValues reports whether the restore checks the stored entries, and fails for one that does
+// not fit. Examples are a value that exceeds its new type, and a row that a new primary_key would
+// give another key.
+func (t *Transition) ChecksValues() bool { return action.Has[action.CheckValues](t.Actions) }
+
+// MayRefuse reports whether the restore may still refuse the edit because of an entry that it
+// finds. A comparison reads no entries, and so cannot tell that in advance.
+func (t *Transition) MayRefuse() bool { return t.Actions.MayRefuse() }

@@ -23,7 +23,7 @@ import (
 
 // Aggregates reports whether both steps have accumulators.
 func (p Pair) Aggregates() bool {
-	return blueprint.Accumulators(p.Was) != nil && blueprint.Accumulators(p.Is) != nil
+	return p.Was.Accumulators() != nil && p.Is.Accumulators() != nil
 }
 
 // SameRecords reports whether both operators are known to get the same records of the sources. A
@@ -78,7 +78,7 @@ func RenamedResults(before, now *blueprint.Blueprint, was, is *blueprint.Operato
 	}
 
 	renamed := map[string]string{}
-	stored, current := blueprint.Accumulators(p.Was), blueprint.Accumulators(p.Is)
+	stored, current := p.Was.Accumulators(), p.Is.Accumulators()
 	for i, source := range current.Match(stored) {
 		if source >= 0 && stored[source].Name != current[i].Name {
 			renamed[current[i].Name] = stored[source].Name
@@ -100,7 +100,7 @@ func SameResults(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBl
 		return false
 	}
 
-	stored, current := blueprint.Accumulators(p.Was), blueprint.Accumulators(p.Is)
+	stored, current := p.Was.Accumulators(), p.Is.Accumulators()
 	inFormula := func(f accumulate.Field) bool { return f.UsedBy != "" }
 	// Without formulas, each column is exactly one accumulator, so both lists have the same length.
 	if len(p.Was.Step.Columns) != len(stored) || len(p.Is.Step.Columns) != len(current) ||

@@ -20,12 +20,12 @@ import (
 // clock does not jump when it stops sorting. It is false if any of its sources computes its times
 // with an expression, or if the stored plan does not tell the clock of one.
 func (p Pair) StaysOnKafkaTime() bool {
-	g := blueprint.GraphOf(p.Now)
+	g := p.Now.Graph()
 	// hadOther is true for a source that had or may have had event time, unless that time was the
 	// Kafka timestamp itself. hasOther is true for one that computes its times in the new plan.
 	hadOther := func(source string) bool {
-		had, known := blueprint.HadEventTime(p.Before, source)
-		return (had || !known) && !blueprint.SortsByKafkaTime(p.Before, source)
+		had, known := p.Before.HadEventTime(source)
+		return (had || !known) && !p.Before.SortsByKafkaTime(source)
 	}
 	hasOther := func(source string) bool {
 		s := g.Source(source)
@@ -40,8 +40,8 @@ func (p Pair) StaysOnKafkaTime() bool {
 // time. It assumes that the source had event time, and does not check that. Nothing jumps if that
 // event time was the Kafka timestamp itself.
 func JumpsToKafkaTime(before, now *blueprint.Blueprint, source string) bool {
-	g := blueprint.GraphOf(now)
-	if g == nil || blueprint.SortsByKafkaTime(before, source) {
+	g := now.Graph()
+	if g == nil || before.SortsByKafkaTime(source) {
 		return false
 	}
 	s := g.Source(source)

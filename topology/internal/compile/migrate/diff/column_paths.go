@@ -40,13 +40,13 @@ func (c *ColumnPaths) SameWhereRead(stored, current string, reshapings []*keyed.
 	was, is := c.whole.From.Operator(stored), c.whole.To.Operator(current)
 	// The error can be ignored, because an operator whose description cannot be decoded does not keep
 	// its state.
-	state, _ := blueprint.StateOf(blueprint.VerbsOf(c.whole.To), is)
-	inputs, were, are := inspect.StoredInputs(is, state), blueprint.Sides(was), blueprint.Sides(is)
+	state, _ := blueprint.StateOf(c.whole.To.Verbs(), is)
+	inputs, were, are := inspect.StoredInputs(is, state), was.Sides(), is.Sides()
 	// use collects the stored columns that can affect a result. column[0] is the name of a column.
 	for side, values := range inputs {
 		use, read := needed.Columns{}, inspect.ReadFromStored(c.whole.To, is, side)
 		// The comparison of single columns needs the graph of the new plan; see sameOperator.
-		if len(values.Columns) == 0 || blueprint.GraphOf(c.whole.To) == nil {
+		if len(values.Columns) == 0 || c.whole.To.Graph() == nil {
 			use = needed.All()
 		}
 		for _, column := range values.Columns {
@@ -79,7 +79,7 @@ func (c *ColumnPaths) SameInputs(a, b []string, use needed.Columns) bool {
 // drop records. It skips an operator that only sorts, for example, and one with the verb "set" that
 // assigns only other columns.
 func writersOf(column string, b *blueprint.Blueprint, streams []string) []string {
-	return blueprint.Skipping(b, streams, func(o *blueprint.OperatorBlueprint) bool {
+	return b.Skipping(streams, func(o *blueprint.OperatorBlueprint) bool {
 		return o.Step.PassesOn(column) || inspect.SortsFor(b, o) != nil
 	})
 }
@@ -114,7 +114,7 @@ func (c *ColumnPaths) sameOperator(x, y *blueprint.OperatorBlueprint, name strin
 	if c.whole.endsAt(x) {
 		return true
 	}
-	o, were := blueprint.GraphOf(c.whole.To).Operator(y.Name), blueprint.Sides(x)
+	o, were := c.whole.To.Graph().Operator(y.Name), x.Sides()
 	for side, are := range o.InputsBySide() {
 		// The callback selects the formulas to skip. PassedColumns adds name if y takes that column
 		// over from its input.

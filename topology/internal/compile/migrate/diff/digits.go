@@ -29,8 +29,8 @@ import (
 // behind a column.
 func (p Pair) DigitEdits(side int, now keyed.Values) keyed.Edits {
 	edits := keyed.Edits{Renamed: formerTimes(p), Casts: map[string]keyed.Cast{}}
-	was := provenance.Input{Pipeline: p.Before, Streams: blueprint.Sides(p.Was)[side]}
-	is := provenance.Input{Pipeline: p.Now, Streams: blueprint.Sides(p.Is)[side]}
+	was := provenance.Input{Pipeline: p.Before, Streams: p.Was.Sides()[side]}
+	is := provenance.Input{Pipeline: p.Now, Streams: p.Is.Sides()[side]}
 	for _, column := range now.Columns {
 		name := column[0]
 		stored := cmp.Or(edits.Renamed[name], name)
@@ -65,7 +65,7 @@ func digitCast(was, is steps.Tree) (_ keyed.Cast, ok bool) {
 //
 // A stage that sorts only for a sink needs no conversion, because its records are already encoded.
 func (p Pair) StoredDigitEdits(side int, stored, now keyed.Values) keyed.Edits {
-	if blueprint.GraphOf(p.Now) == nil || inspect.SortsResults(p.Is) {
+	if p.Now.Graph() == nil || inspect.SortsResults(p.Is) {
 		return keyed.Edits{Renamed: map[string]string{}}
 	}
 
@@ -140,7 +140,7 @@ func (p Pair) storesStream(side int) bool {
 	if stage.IsKind(p.Is.StateKind) && !sorts {
 		return false
 	}
-	o := blueprint.GraphOf(p.Now).Operator(stepname.Owner(p.Is.Name))
+	o := p.Now.Graph().Operator(stepname.Owner(p.Is.Name))
 	return o != nil && !o.VerbInput(side).Table && (sorts || !o.Out.Table)
 }
 
@@ -177,7 +177,7 @@ func (p Pair) WithoutDigits() Pair {
 
 // planWithoutDigits returns a copy of b whose steps have no precisions of timestamps.
 func planWithoutDigits(b *blueprint.Blueprint) *blueprint.Blueprint {
-	b = blueprint.Clone(b)
+	b = b.Clone()
 	for i, o := range b.Operators {
 		b.Operators[i].Step = o.Step.WithoutDigits()
 	}

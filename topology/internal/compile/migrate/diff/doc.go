@@ -7,7 +7,7 @@
 //
 // Several files rely on these facts:
 //
-//   - blueprint.GraphOf returns the compiler's graph of the pipeline (package dag). A checkpoint
+//   - Blueprint.Graph returns the compiler's graph of the pipeline (package dag). A checkpoint
 //     does not store that graph, so it is nil for a plan that was parsed from a checkpoint.
 //   - The field Mirrors of a step names the steps from whose stored rows its state is made.
 //   - The field Copied of a step is true if the step has a sorted copy (see below).

@@ -73,7 +73,7 @@ func GainsInput(small, large *blueprint.Blueprint, a, b *blueprint.OperatorBluep
 // value[kind], and the steps upstream have changed. KeyMeans cannot list the formula of such a
 // column, so it would hide the change.
 func unlistedColumnsChanged(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) bool {
-	if !dag.Mentions(is.KeyMeans, blueprint.ColumnPickers(now)) {
+	if !dag.Mentions(is.KeyMeans, now.ColumnPickers()) {
 		return false
 	}
 	a, b := before.Operator(stepname.Owner(was.Name)), now.Operator(stepname.Owner(is.Name))
@@ -92,7 +92,7 @@ func reformatted(before, now *blueprint.Blueprint, o *blueprint.OperatorBlueprin
 		// Skip a source that is removed, that gives the same values as before, or that does not
 		// feed o.
 		if is == nil || was.Format == is.Format || bytes(was.Format) && bytes(is.Format) ||
-			!blueprint.Reaches(now, is.Name, o.From) {
+			!now.Reaches(is.Name, o.From) {
 			continue
 		}
 		// Between two formats with fields, a field such as value.id stays the same, so only a use of

@@ -14,11 +14,11 @@ import (
 // NamesOf returns the names of the steps of both plans. The result is nil without a script, and its
 // methods then return names unchanged.
 func NamesOf(before, now *blueprint.Blueprint) *scriptnames.Names {
-	g := blueprint.GraphOf(now)
+	g := now.Graph()
 	if g == nil {
 		return nil
 	}
-	return g.Names.WithFormer(blueprint.ViewsOf(before))
+	return g.Names.WithFormer(before.Views())
 }
 
 // Name returns the words for a step, an operator or a stream.

@@ -27,7 +27,7 @@ func NewPair(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBluepr
 func PairsOf(before, now *blueprint.Blueprint) (pairs []Pair) {
 	for i := range now.Operators {
 		is := &now.Operators[i]
-		pairs = append(pairs, NewPair(before, now, blueprint.Predecessor(before, is.Name, is.Previously), is))
+		pairs = append(pairs, NewPair(before, now, before.Predecessor(is.Name, is.Previously), is))
 	}
 	return pairs
 }
@@ -46,7 +46,7 @@ func SameStep(a, b *blueprint.OperatorBlueprint) bool { return a.Step.Same(b.Ste
 // does not compare the operators themselves; SameStep does.
 func (p Pair) SameSteps() bool {
 	forward, back := Paths{From: p.Before, To: p.Now}, Paths{From: p.Now, To: p.Before}
-	were, are := blueprint.Sides(p.Was), blueprint.Sides(p.Is)
+	were, are := p.Was.Sides(), p.Is.Sides()
 	return slices.EqualFunc(were[:], are[:], func(a, b []string) bool {
 		return forward.SameInputs(a, b) && back.SameInputs(b, a)
 	})

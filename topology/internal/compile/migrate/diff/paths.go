@@ -103,7 +103,7 @@ func (p *Paths) SameReader(a, b *blueprint.OperatorBlueprint) bool {
 // endsAt reports whether StopAtAggregates ends a path at o. A top that keeps the last row of each
 // key counts too if earlier releases ran it as an aggregate.
 func (p *Paths) endsAt(o *blueprint.OperatorBlueprint) bool {
-	return p.StopAtAggregates && (blueprint.Aggregates(o) || inspect.EditsAsAggregate(o))
+	return p.StopAtAggregates && (o.Aggregates() || inspect.EditsAsAggregate(o))
 }
 
 // BothSidesChanged reports whether a is a join, and the paths to both of its sides differ from

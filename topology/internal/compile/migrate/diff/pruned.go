@@ -82,7 +82,7 @@ func DescribeNeed(was, is *blueprint.OperatorBlueprint, terms scriptnames.Terms)
 func PrunedInFlight(before, now *blueprint.Blueprint, operator string) bool {
 	return slices.ContainsFunc(before.Operators, func(was blueprint.OperatorBlueprint) bool {
 		// The step has dropped no column, or its results never reach the operator.
-		if was.Kept == nil && was.Pruned == nil || !blueprint.Reaches(before, stepname.Owner(was.Name), []string{operator}) {
+		if was.Kept == nil && was.Pruned == nil || !before.Reaches(stepname.Owner(was.Name), []string{operator}) {
 			return false
 		}
 		return !slices.ContainsFunc(now.Operators, func(is blueprint.OperatorBlueprint) bool {

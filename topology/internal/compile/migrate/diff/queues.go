@@ -31,15 +31,15 @@ func (p Pair) QueuesOnlyBacklog() bool {
 	if p.Was == nil || !p.Was.Step.Arrival || p.Was.Copied || len(p.Was.Step.Inputs) != 1 {
 		return false
 	}
-	state, _ := blueprint.StateOf(blueprint.VerbsOf(p.Now), p.Was) // Compare reports the error
+	state, _ := blueprint.StateOf(p.Now.Verbs(), p.Was) // Compare reports the error
 	_, queues := state.(queuer)
-	return queues && blueprint.GraphOf(p.Now) != nil
+	return queues && p.Now.Graph() != nil
 }
 
 // Sorts reports whether records wait for the watermark in the step o of the plan b, or in its
 // sorted copy. b may be either plan. p only supplies the verbs.
 func (p Pair) Sorts(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
-	return o.Copied || !o.Step.Arrival && inspect.WaitingIn(blueprint.VerbsOf(p.Now), b, o.Name) != ordering.Never
+	return o.Copied || !o.Step.Arrival && inspect.WaitingIn(p.Now.Verbs(), b, o.Name) != ordering.Never
 }
 
 // RedirectsResults reports whether a stage sorts only for a sink, and that sink has both another

@@ -39,8 +39,8 @@ func warnOfChangedInputs(before, now *blueprint.Blueprint, list decision.List) {
 				"records; to avoid that, reprocess the input with weir rebuild")
 		}
 
-		for _, f := range blueprint.Accumulators(p.Is) {
-			stored := blueprint.Accumulators(p.Was)
+		for _, f := range p.Is.Accumulators() {
+			stored := p.Was.Accumulators()
 			i := stored.Index(f.Name)
 			if i < 0 {
 				continue
@@ -64,7 +64,7 @@ func warnOfChangedInputs(before, now *blueprint.Blueprint, list decision.List) {
 // differ. In the second form they are broadcast lookups. So the stored job has run the first form
 // if it has some of those lookups, and has stored none of them as a broadcast lookup.
 func withFormerLookups(before, now *blueprint.Blueprint) *blueprint.Blueprint {
-	g := blueprint.GraphOf(now)
+	g := now.Graph()
 	if g == nil || g.Unordered == nil {
 		return now
 	}

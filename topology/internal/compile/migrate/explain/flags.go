@@ -5,7 +5,6 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/internal/report/scriptnames"
-	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
 )
@@ -21,7 +20,7 @@ func StoredViews(list decision.List) map[string]scriptnames.Place {
 	if len(list) == 0 || list[0].Checkpoint.Plan == nil {
 		return nil
 	}
-	return blueprint.ViewsOf(list[0].Checkpoint.Plan)
+	return list[0].Checkpoint.Plan.Views()
 }
 
 // releasedNames returns the names that earlier releases gave to the step of t, and that

@@ -59,7 +59,7 @@ func startsMidStream(before, now *blueprint.Blueprint, t *decision.Transition) b
 		return false
 	}
 	return slices.ContainsFunc(inspect.SourcesOf(now, t.To), func(name string) bool {
-		return blueprint.Resumes(before, name)
+		return before.Resumes(name)
 	})
 }
 
@@ -76,7 +76,7 @@ func olderAccumulators(now *blueprint.Blueprint, list decision.List, operator st
 // so does an over, which adds its own results to each input record. An aggregate does if it reads a
 // union of the two.
 func combines(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint, a, b string) bool {
-	feeds := func(from, to string) bool { return blueprint.Reaches(now, from, []string{to}) }
+	feeds := func(from, to string) bool { return now.Reaches(from, []string{to}) }
 	if !feeds(a, o.Name) || !feeds(b, o.Name) {
 		return false
 	}

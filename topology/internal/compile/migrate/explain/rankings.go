@@ -20,7 +20,7 @@ import (
 // the edit would lose. With SELECT *, the columns change although the text of the query does not.
 // The advice is for SQL scripts only, which it recognizes by the compiler setting FollowRenames.
 func adviseFormerColumns(c *decision.Comparison) {
-	if !blueprint.SettingsOf(c.Now).FollowRenames {
+	if !c.Now.Settings().FollowRenames {
 		return
 	}
 

@@ -26,7 +26,7 @@ import (
 // includes the losses downstream. The remedy names the query by its topic, because the author of a
 // script does not know the names of steps.
 func adviseLongTTL(before, now *blueprint.Blueprint, list decision.List) {
-	if blueprint.GraphOf(now) == nil {
+	if now.Graph() == nil {
 		return
 	}
 
@@ -38,7 +38,7 @@ func adviseLongTTL(before, now *blueprint.Blueprint, list decision.List) {
 
 		for i := range list {
 			t := &list[i]
-			if len(t.Losses()) > 0 && blueprint.Reaches(before, cause.From, []string{stepname.Owner(t.Name())}) {
+			if len(t.Losses()) > 0 && before.Reaches(cause.From, []string{stepname.Owner(t.Name())}) {
 				t.Remedy = "keep the state with the TTL '36500 d' for the query that writes to " + topic +
 					", in SET 'table.exec.state.ttl' or in its STATE_TTL hint (in a pipeline file, ttl: 36500d)"
 			}
@@ -57,9 +57,9 @@ func topicWithoutTTL(before, now *blueprint.Blueprint, t *decision.Transition) s
 	for _, sink := range now.Sinks {
 		// replaces is true for a new operator with a TTL that feeds the sink.
 		replaces := func(o blueprint.OperatorBlueprint) bool {
-			return before.Operator(o.Name) == nil && inspect.HasTTL(now, &o) && blueprint.Reaches(now, o.Name, sink.From)
+			return before.Operator(o.Name) == nil && inspect.HasTTL(now, &o) && now.Reaches(o.Name, sink.From)
 		}
-		wrote := blueprint.Reaches(before, t.From, inspect.WrittenTo(before, sink.Topic))
+		wrote := before.Reaches(t.From, inspect.WrittenTo(before, sink.Topic))
 		if wrote && !slices.ContainsFunc(now.Operators, replaces) {
 			return sink.Topic
 		}
@@ -75,7 +75,7 @@ func topicWithoutTTL(before, now *blueprint.Blueprint, t *decision.Transition) s
 // source. It skips a step with History.GivenUp. Such a step loses its state to another rule, as
 // when its input table starts empty, so keeping the event time would not save it.
 func adviseEventTime(before, now *blueprint.Blueprint, list decision.List) {
-	if blueprint.GraphOf(now) == nil || !blueprint.SettingsOf(now).FollowRenames {
+	if now.Graph() == nil || !now.Settings().FollowRenames {
 		return
 	}
 
@@ -88,7 +88,7 @@ func adviseEventTime(before, now *blueprint.Blueprint, list decision.List) {
 			continue
 		}
 
-		state, _ := blueprint.StateOf(blueprint.VerbsOf(now), before.Operator(t.From)) // Compare reports the error
+		state, _ := blueprint.StateOf(now.Verbs(), before.Operator(t.From)) // Compare reports the error
 		// The step had event time, and its input no longer has it. That is the likely cause of the
 		// loss.
 		if stored, ok := state.(dag.TimeNeutral); ok && stored.HasEventTime() {
@@ -109,7 +109,7 @@ func adviseEventTime(before, now *blueprint.Blueprint, list decision.List) {
 // table.
 func adviseOwnInput(now *blueprint.Blueprint, list decision.List, blocked recompute.Obstacles) {
 	advised := slices.ContainsFunc(list, func(t decision.Transition) bool { return t.Remedy != "" })
-	if advised || !blueprint.SettingsOf(now).FollowRenames {
+	if advised || !now.Settings().FollowRenames {
 		return
 	}
 
@@ -141,7 +141,7 @@ func adviseOwnInput(now *blueprint.Blueprint, list decision.List, blocked recomp
 // sinksBehind returns the names of the sinks that any of streams reaches.
 func sinksBehind(b *blueprint.Blueprint, streams []string) (names []string) {
 	for _, sink := range b.Sinks {
-		if slices.ContainsFunc(streams, func(name string) bool { return blueprint.Reaches(b, name, sink.From) }) {
+		if slices.ContainsFunc(streams, func(name string) bool { return b.Reaches(name, sink.From) }) {
 			names = append(names, sink.Name)
 		}
 	}

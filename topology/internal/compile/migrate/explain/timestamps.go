@@ -26,7 +26,7 @@ const (
 // warnOfOtherTimestamps warns if an edit changes the Kafka timestamps that a source gives its
 // results, for each source that feeds the same output topic before and after the edit.
 func warnOfOtherTimestamps(before, now *blueprint.Blueprint, list decision.List) {
-	g := blueprint.GraphOf(now)
+	g := now.Graph()
 	if g == nil || len(list) == 0 {
 		return
 	}
@@ -37,7 +37,7 @@ func warnOfOtherTimestamps(before, now *blueprint.Blueprint, list decision.List)
 		s := &g.Sources[i]
 		// A source shows its event time if results have that time as their Kafka timestamp. With
 		// time.timestamp: keep (KeepsTimestamps), it has event time without showing it.
-		was, known := blueprint.ShowedEventTime(before, s.Name)
+		was, known := before.ShowedEventTime(s.Name)
 		if !known || was == s.ShowsEventTime() {
 			continue
 		}
@@ -59,7 +59,7 @@ func warnOfOtherTimestamps(before, now *blueprint.Blueprint, list decision.List)
 // stillFed returns the topics that a source feeds in both pipelines.
 func stillFed(before, now *blueprint.Blueprint, source string) (topics []string) {
 	for _, k := range now.Sinks {
-		if blueprint.Reaches(now, source, k.From) && blueprint.Reaches(before, source, inspect.WrittenTo(before, k.Topic)) {
+		if now.Reaches(source, k.From) && before.Reaches(source, inspect.WrittenTo(before, k.Topic)) {
 			topics = dag.AppendNew(topics, k.Topic)
 		}
 	}

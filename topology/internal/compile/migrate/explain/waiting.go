@@ -41,7 +41,7 @@ func guardSkippedRecords(list decision.List) {
 func warnOfBacklogs(before *blueprint.Blueprint, list decision.List) {
 	for i := range list {
 		t := &list[i]
-		if _, sorts := blueprint.BacklogIn(before, t.From); !sorts && inspect.IsArrivalStage(before.Operator(t.From)) {
+		if _, sorts := before.BacklogIn(t.From); !sorts && inspect.IsArrivalStage(before.Operator(t.From)) {
 			// This stage Order passes live records on at once, and sorts no backlog either, so no
 			// record waits in it. The operator that the stage belongs to gets the warnings.
 			continue

@@ -55,7 +55,7 @@ func Forward(
 		return reenter(p, t, now, dir, walk, inFlight, emit)
 	}
 	results := action.Get[*action.Forward](t.Actions)
-	f, sources := forwarding{step: results.Step}, physical.SourceNames(p)
+	f, sources := forwarding{step: results.Step}, p.SourceNames()
 	entrances := f.prepare(p, results.Topic)
 
 	waiting := spill.NewSorter(dir)

@@ -72,7 +72,7 @@ func reenter(
 	emit func(physical.Target, []record.Record) error,
 ) (rejected int, _ error) {
 	e := reentering{
-		Reenter: action.Get[*action.Reenter](t.Actions), stream: forwarding{step: t.From}, sources: physical.SourceNames(p),
+		Reenter: action.Get[*action.Reenter](t.Actions), stream: forwarding{step: t.From}, sources: p.SourceNames(),
 		sorted: [2]*spill.Sorter{spill.NewSorter(dir), spill.NewSorter(dir)},
 	}
 	// Reenter.Obstacle, if set, is a reason why no record of the stream can continue after this edit,

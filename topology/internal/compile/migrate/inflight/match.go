@@ -89,14 +89,14 @@ func retimedDestination(p *physical.Plan, before, now *blueprint.Blueprint, stor
 	}
 
 	// AddedColumns are those that the new step takes, and that would be null in these records.
-	g, owner := blueprint.GraphOf(now), p.Steps[d.Target.Index].Owner
-	if o := g.Operator(owner.Name); physical.AddedColumns(&d) != nil &&
-		(o == nil || slices.ContainsFunc(physical.AddedColumns(&d), o.NeededColumns(verb.Left).Has)) {
+	g, owner := now.Graph(), p.Steps[d.Target.Index].Owner
+	if o := g.Operator(owner.Name); d.AddedColumns() != nil &&
+		(o == nil || slices.ContainsFunc(d.AddedColumns(), o.NeededColumns(verb.Left).Has)) {
 		return stored
 	}
 
 	// The step loses event time, but the records still have theirs.
-	if !physical.GainsEventTime(&d) && misdatesTTL(before, now, owner.Name) {
+	if !d.GainsEventTime() && misdatesTTL(before, now, owner.Name) {
 		return stored
 	}
 
@@ -106,7 +106,7 @@ func retimedDestination(p *physical.Plan, before, now *blueprint.Blueprint, stor
 	// it had reached, so that old and new records are sorted on one time line.
 	stream := g.Stream(owner.Name)
 	sorts := owner.Kind != dag.SinkOwner && (stream.Pace.Fixed || stream.Demand.Order)
-	if sorts && physical.GainsEventTime(&d) &&
+	if sorts && d.GainsEventTime() &&
 		!slices.ContainsFunc(inspect.SourcesOf(now, owner.Name), func(s string) bool {
 			return inspect.ContinuesFromKafkaTime(now, s)
 		}) {
@@ -121,11 +121,11 @@ func retimedDestination(p *physical.Plan, before, now *blueprint.Blueprint, stor
 func misdatesTTL(before, now *blueprint.Blueprint, operator string) bool {
 	jumps := func(source string) bool {
 		// If the checkpoint does not tell whether the source had event time, assume that it had.
-		had, known := blueprint.HadEventTime(before, source)
+		had, known := before.HadEventTime(source)
 		return (had || !known) && diff.JumpsToKafkaTime(before, now, source)
 	}
 	restarts := func(o blueprint.OperatorBlueprint) bool {
-		return inspect.CanRestartTTL(now, &o) && blueprint.Reaches(now, operator, []string{o.Name})
+		return inspect.CanRestartTTL(now, &o) && now.Reaches(operator, []string{o.Name})
 	}
 	return slices.ContainsFunc(now.Operators, restarts) && slices.ContainsFunc(inspect.SourcesOf(now, operator), jumps)
 }

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/internal/formats/stepname"
-	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
@@ -98,7 +97,7 @@ func afterBackfill(list decision.List, destinations []string) (remaining []strin
 func withoutDroppedStars(list decision.List, destinations []string) []string {
 	return slices.DeleteFunc(destinations, func(name string) bool {
 		return slices.ContainsFunc(list, func(t decision.Transition) bool {
-			return t.Empty && t.To != "" && namesKeyedStep(name, t.From) && blueprint.StarOf(t.Checkpoint.Plan, t.From) != nil
+			return t.Empty && t.To != "" && namesKeyedStep(name, t.From) && t.Checkpoint.Plan.StarOf(t.From) != nil
 		})
 	})
 }

@@ -132,7 +132,7 @@ func (r *Rereading) address(at waitingAt) ([]string, error) {
 	}
 
 	graph, source := r.plan.KeyRules().Graph, subscription.SourceOf(r.plan.Sources[at.source].Name)
-	if !blueprint.Rereadable(r.before, graph, source) {
+	if !r.before.Rereadable(graph, source) {
 		return nil, fmt.Errorf("%s is a table, or its event time has changed", source)
 	}
 
@@ -166,7 +166,7 @@ func checkPath(f flow, n dag.Owner) error {
 			return fmt.Errorf("%s reaches %s on several paths", f.source, n.Name)
 		case inputs[0] == f.source:
 			return nil
-		case !blueprint.Repeatable(f.Blueprint, inputs[0]):
+		case !f.Blueprint.Repeatable(inputs[0]):
 			return fmt.Errorf("they have passed %s, which has state or may make several results of one record", inputs[0])
 		default:
 			n = operatorNode(inputs[0])

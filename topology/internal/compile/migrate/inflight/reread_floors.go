@@ -36,7 +36,7 @@ func (r *Rereading) KeepFloors(kept []string, positions []record.Position, skips
 	}
 
 	floors := blueprint.Floors{}
-	for source, offsets := range blueprint.FloorsOf(r.before) {
+	for source, offsets := range r.before.Floors() {
 		floors[source] = maps.Clone(offsets)
 	}
 
@@ -82,6 +82,6 @@ func raiseFloors(floors blueprint.Floors, source string, positions []record.Posi
 
 // isBelowFloor reports whether a stored floor forbids reading the input record of waiting again.
 func (r *Rereading) isBelowFloor(waiting *record.Record) bool {
-	floor, found := blueprint.FloorsOf(r.before)[r.plan.Sources[waiting.Source].Name][waiting.Partition]
+	floor, found := r.before.Floors()[r.plan.Sources[waiting.Source].Name][waiting.Partition]
 	return found && waiting.Offset < floor
 }

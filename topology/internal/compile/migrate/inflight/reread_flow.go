@@ -115,7 +115,7 @@ func (f flow) inputsOf(n dag.Owner) []string {
 		all = f.Operator(n.Name).From
 	}
 	return slices.DeleteFunc(slices.Clone(all), func(stream string) bool {
-		return !blueprint.Reaches(f.Blueprint, f.source, []string{stream})
+		return !f.Blueprint.Reaches(f.source, []string{stream})
 	})
 }
 

@@ -24,7 +24,7 @@ func HasTTL(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
 		return false
 	}
 
-	state, _ := blueprint.StateOf(blueprint.VerbsOf(now), o) // Compare reports the error
+	state, _ := blueprint.StateOf(now.Verbs(), o) // Compare reports the error
 	expiring, ok := state.(interface{ HasTTL() bool })
 	return ok && expiring.HasTTL()
 }
@@ -53,7 +53,7 @@ type TTLRestarter interface {
 // CanRestartTTL reports whether the TTL of the stored keys of o can start again. The time for which
 // a deduplication remembers a key counts as a TTL here.
 func CanRestartTTL(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
-	state, _ := blueprint.StateOf(blueprint.VerbsOf(now), o) // Compare reports the error
+	state, _ := blueprint.StateOf(now.Verbs(), o) // Compare reports the error
 	r, ok := state.(TTLRestarter)
 	return ok && r.RestartTTL(time.Time{}).Value != nil && (HasTTL(now, o) || ComparesTimes(now, o))
 }
@@ -61,7 +61,7 @@ func CanRestartTTL(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) boo
 // ComparesTimes reports whether the results of o go wrong if the clock of its input jumps back. An
 // example is a deduplication whose keys expire.
 func ComparesTimes(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
-	state, _ := blueprint.StateOf(blueprint.VerbsOf(now), o) // Compare reports the error
+	state, _ := blueprint.StateOf(now.Verbs(), o) // Compare reports the error
 	measuring, ok := state.(interface{ MeasuresTime() bool })
 	return o.Step.ForgetsRepeats() || ok && measuring.MeasuresTime()
 }
@@ -72,7 +72,7 @@ func ComparesTimes(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) boo
 // have time.invalid: keep, which passes on a record without a valid time. These two conditions
 // mark a source whose event time serves only TTLs.
 func ContinuesFromKafkaTime(now *blueprint.Blueprint, source string) bool {
-	g := blueprint.GraphOf(now)
+	g := now.Graph()
 	if g == nil {
 		return false
 	}
@@ -87,13 +87,13 @@ func ContinuesFromKafkaTime(now *blueprint.Blueprint, source string) bool {
 // the event times of their input. So the search goes upstream past each operator without the flag,
 // and reports false only if it reaches a source without event time.
 func CarriesEventTimes(now *blueprint.Blueprint, streams []string) bool {
-	g := blueprint.GraphOf(now)
+	g := now.Graph()
 	if g == nil {
 		return false
 	}
 
 	untimed := func(o *blueprint.OperatorBlueprint) bool { return !g.Operator(o.Name).Out.Timed }
-	return !slices.ContainsFunc(blueprint.Skipping(now, streams, untimed), func(name string) bool {
+	return !slices.ContainsFunc(now.Skipping(streams, untimed), func(name string) bool {
 		source := g.Source(name)
 		return source != nil && !source.Time.IsEventTime()
 	})
@@ -108,7 +108,7 @@ type closer interface {
 
 // ClosesTime reports whether o treats the time before its watermark as complete, as a window does.
 func ClosesTime(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
-	state, _ := blueprint.StateOf(blueprint.VerbsOf(now), o) // Compare reports the error
+	state, _ := blueprint.StateOf(now.Verbs(), o) // Compare reports the error
 	c, ok := state.(closer)
 	return ok && c.Closes()
 }

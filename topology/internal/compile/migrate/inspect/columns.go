@@ -46,7 +46,7 @@ func DescribesInput(o *blueprint.OperatorBlueprint) bool {
 // columns count that the owner needs. For example, a top by price whose reader takes only the id
 // needs id and price.
 func ReadFromStored(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint, side int) needed.Columns {
-	switch g, owner := blueprint.GraphOf(now), stepname.Owner(o.Name); {
+	switch g, owner := now.Graph(), stepname.Owner(o.Name); {
 	case g == nil:
 		return needed.All()
 	case o.StateKind == stage.Rows || o.StateKind == stage.Merge:

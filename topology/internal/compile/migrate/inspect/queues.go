@@ -50,7 +50,7 @@ func WaitingIn(r *dag.Registry, b *blueprint.Blueprint, name string) ordering.Wa
 		return ordering.Never
 	// The stage sorts for a verb other than an aggregate. That may be an added verb, which need not
 	// have the option order: arrival.
-	case o.StateKind == stage.Order && !blueprint.Aggregates(owner):
+	case o.StateKind == stage.Order && !owner.Aggregates():
 		return ordering.Always
 	}
 	return ordering.UnlessArrival
@@ -65,7 +65,7 @@ func WaitingIn(r *dag.Registry, b *blueprint.Blueprint, name string) ordering.Wa
 func WaitsBehind(verbs *dag.Registry, b *blueprint.Blueprint, operator string) bool {
 	return slices.ContainsFunc(b.Operators, func(o blueprint.OperatorBlueprint) bool {
 		waits := o.Copied || WaitingIn(verbs, b, o.Name) != ordering.Never && !o.Step.Arrival
-		return waits && blueprint.Reaches(b, operator, o.From)
+		return waits && b.Reaches(operator, o.From)
 	})
 }
 

@@ -33,7 +33,7 @@ const OverKind = "over"
 
 // Accumulates reports whether o is an aggregate or an over.
 func Accumulates(o *blueprint.OperatorBlueprint) bool {
-	return blueprint.Aggregates(o) || o.StateKind == OverKind
+	return o.Aggregates() || o.StateKind == OverKind
 }
 
 // recordStorer is a verb.State that tells whether it contains input records. For a state without
@@ -60,7 +60,7 @@ func StoresRecords(r *dag.Registry, o *blueprint.OperatorBlueprint) bool {
 // OfferedShortcuts returns the shortcuts that a job of b could take, whether or not it does. A
 // parsed plan has none.
 func OfferedShortcuts(b *blueprint.Blueprint) dag.Shortcuts {
-	return cmp.Or(blueprint.GraphOf(b), &dag.Graph{}).Shortcuts
+	return cmp.Or(b.Graph(), &dag.Graph{}).Shortcuts
 }
 
 // WithoutForm returns the layout of an aggregate without its storage version (Form) and without
@@ -80,7 +80,7 @@ type Windowed interface{ HasWindows() bool }
 
 // HasWindows reports whether an operator of b groups its input into windows.
 func HasWindows(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
-	state, _ := blueprint.StateOf(blueprint.VerbsOf(b), o) // Compare reports the error
+	state, _ := blueprint.StateOf(b.Verbs(), o) // Compare reports the error
 	w, ok := state.(Windowed)
 	return ok && w.HasWindows()
 }

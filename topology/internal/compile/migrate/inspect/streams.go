@@ -18,7 +18,7 @@ import (
 
 // SourcesOf returns the sources whose records reach an operator.
 func SourcesOf(b *blueprint.Blueprint, operator string) []string {
-	return blueprint.Skipping(b, []string{operator}, func(*blueprint.OperatorBlueprint) bool { return true })
+	return b.Skipping([]string{operator}, func(*blueprint.OperatorBlueprint) bool { return true })
 }
 
 // Readers returns the operators and the sinks that read a stream. It omits steps that are stages,
@@ -41,7 +41,7 @@ func Readers(b *blueprint.Blueprint, stream string) (
 
 // JoinSides returns the inputs of o by side. right is nil unless o is a join.
 func JoinSides(o *blueprint.OperatorBlueprint) (left, right []string) {
-	sides := blueprint.Sides(o)
+	sides := o.Sides()
 	return sides[verb.Left], sides[verb.Right]
 }
 
@@ -58,7 +58,7 @@ func WrittenTo(b *blueprint.Blueprint, topic string) (streams []string) {
 // SinksOfSameTopic returns the sink with the given name, and the others that may write one of its
 // topics. b must have a graph and that sink.
 func SinksOfSameTopic(b *blueprint.Blueprint, name string) (list []*dag.SinkNode) {
-	sinks := blueprint.GraphOf(b).Sinks
+	sinks := b.Graph().Sinks
 	own := &sinks[slices.IndexFunc(sinks, func(s dag.SinkNode) bool { return s.Name == name })]
 	for i := range sinks {
 		if own.SharesTopic(&sinks[i]) {
@@ -79,7 +79,7 @@ func OnlySelects(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
 // BeforeSelections replaces each stream that only selects records by the streams that it selects
 // from.
 func BeforeSelections(b *blueprint.Blueprint, streams []string) []string {
-	return blueprint.Skipping(b, streams, func(o *blueprint.OperatorBlueprint) bool { return OnlySelects(b, o) })
+	return b.Skipping(streams, func(o *blueprint.OperatorBlueprint) bool { return OnlySelects(b, o) })
 }
 
 // SortsFor returns the only reader of o, if o does nothing but sort records by the key of that
@@ -118,7 +118,7 @@ func sortsByKeyOf(b *blueprint.Blueprint, sorter, reader *blueprint.OperatorBlue
 // BeforeSorting returns streams, with each operator that only sorts (see SortsFor) replaced by that
 // operator's inputs.
 func BeforeSorting(b *blueprint.Blueprint, streams []string) []string {
-	return blueprint.Skipping(b, streams, func(o *blueprint.OperatorBlueprint) bool { return SortsFor(b, o) != nil })
+	return b.Skipping(streams, func(o *blueprint.OperatorBlueprint) bool { return SortsFor(b, o) != nil })
 }
 
 // FollowsSorter reports whether the input of o is an operator that only sorts for it. A sorter that
@@ -134,7 +134,7 @@ func FollowsSorter(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool 
 // For an input with a table, that step is the stage Rows, such as rates.rows.
 func CopiedInputs(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) (steps []string) {
 	stateless := func(o *blueprint.OperatorBlueprint) bool { return !ownsState(b, o) }
-	for _, name := range blueprint.Skipping(b, o.From, stateless) {
+	for _, name := range b.Skipping(o.From, stateless) {
 		if b.Operator(name+stepname.Rows) != nil {
 			name += stepname.Rows
 		}
@@ -149,7 +149,7 @@ func CopiedInputs(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) (steps
 // running on arrival with or without a sorted copy. It asks the graph if there is one, because a
 // blueprint sets step.OnlySorted only if some step has a sorted copy.
 func OnlySorted(b *blueprint.Blueprint, step *blueprint.OperatorBlueprint) bool {
-	if g := blueprint.GraphOf(b); g != nil {
+	if g := b.Graph(); g != nil {
 		return g.OnlySorted(stepname.Owner(step.Name))
 	}
 	return step.OnlySorted

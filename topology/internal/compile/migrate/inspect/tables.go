@@ -24,7 +24,7 @@ import (
 
 // TableOf returns the stage that stores the rows of a stream, or "" if the stream is no table.
 func TableOf(now *blueprint.Blueprint, stream string) string {
-	if o := blueprint.GraphOf(now).Operator(stream); o != nil && !o.Out.Table {
+	if o := now.Graph().Operator(stream); o != nil && !o.Out.Table {
 		return ""
 	}
 	table, _ := TablePath(now, stream)
@@ -64,7 +64,7 @@ func RowHolderOf(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) stage
 	if o == nil {
 		return nil
 	}
-	state, _ := blueprint.StateOf(blueprint.VerbsOf(now), o) // Compare reports the error
+	state, _ := blueprint.StateOf(now.Verbs(), o) // Compare reports the error
 	if complete := WithFormulas(now, o); complete != nil {
 		state = complete
 	}
@@ -77,7 +77,7 @@ func RowHolderOf(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) stage
 // WithFormulas returns a description of an aggregate's state that can also compute its formulas,
 // such as sum(a) / count(). It returns nil if the step has none.
 func WithFormulas(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) verb.State {
-	g := blueprint.GraphOf(now)
+	g := now.Graph()
 	if g == nil || g.Operator(o.Name) == nil {
 		return nil
 	}
@@ -105,7 +105,7 @@ type Rekeyer interface {
 // RekeyerOf returns the state of an operator of now that is a broadcast lookup of a topic, or else
 // nil.
 func RekeyerOf(now *blueprint.Blueprint, name string) Rekeyer {
-	if o := cmp.Or(blueprint.GraphOf(now), &dag.Graph{}).Operator(name); o != nil {
+	if o := cmp.Or(now.Graph(), &dag.Graph{}).Operator(name); o != nil {
 		if join, ok := o.Compiled.State.(Rekeyer); ok && join.TakesKey() {
 			return join
 		}
@@ -119,7 +119,7 @@ func WasBroadcastLookup(now *blueprint.Blueprint, was *blueprint.OperatorBluepri
 	if was == nil {
 		return false
 	}
-	state, err := blueprint.StateOf(blueprint.VerbsOf(now), was)
+	state, err := blueprint.StateOf(now.Verbs(), was)
 	join, ok := state.(Rekeyer)
 	return err == nil && ok && join.TakesKey()
 }

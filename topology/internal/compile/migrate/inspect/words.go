@@ -19,7 +19,7 @@ func WordingOf(b *blueprint.Blueprint, step string) steps.Wording {
 // StepsUpTo returns the expression trees of a step's owner, and then those of all operators
 // upstream.
 func StepsUpTo(b *blueprint.Blueprint, step string) (list []*steps.Step) {
-	blueprint.Skipping(b, []string{stepname.Owner(step)}, func(o *blueprint.OperatorBlueprint) bool {
+	b.Skipping([]string{stepname.Owner(step)}, func(o *blueprint.OperatorBlueprint) bool {
 		list = append(list, o.Step)
 		return true
 	})

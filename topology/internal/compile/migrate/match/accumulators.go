@@ -25,7 +25,7 @@ func matchAccumulators(before, now *blueprint.Blueprint) *blueprint.Blueprint {
 
 	for i := range now.Operators {
 		is := &now.Operators[i]
-		p := diff.NewPair(before, now, blueprint.Predecessor(before, is.Name, is.Previously), is)
+		p := diff.NewPair(before, now, before.Predecessor(is.Name, is.Previously), is)
 		// Earlier releases ran some tops as aggregates. Such a top has no accumulators, but must still
 		// accept an edit that renames its key columns, as an aggregate does.
 		if inspect.EditsAsAggregate(p.Was) && inspect.EditsAsAggregate(p.Is) && p.SameKeyValues() {
@@ -43,7 +43,7 @@ func matchAccumulators(before, now *blueprint.Blueprint) *blueprint.Blueprint {
 		if before.Saved && !slices.Contains(before.Dropping, is.Name) {
 			matchByColumns(p, fields)
 		}
-		if !slices.Equal(fields, blueprint.Accumulators(p.Was)) {
+		if !slices.Equal(fields, p.Was.Accumulators()) {
 			setArguments(reworded.Operator(p.Was.Name), fields)
 		}
 		if p.SameKeyValues() {
@@ -99,7 +99,7 @@ const TiedToName = " tied to its name"
 // TiedToName. The exceptions are a call that keeps its name, and one that is part of a formula
 // (UsedBy), such as sum(p) / count(). Those continue even with other values.
 func rewordedFields(p diff.Pair) accumulate.Fields {
-	stored, current := blueprint.Accumulators(p.Was), blueprint.Accumulators(p.Is)
+	stored, current := p.Was.Accumulators(), p.Is.Accumulators()
 	resets := slices.Contains(p.Before.Dropping, p.Is.Name)
 	// With followsValues, equal values let an accumulator continue under another name. With
 	// followsTexts, nothing upstream has changed, so equal texts are sure to mean equal values.

@@ -95,10 +95,10 @@ func (m keyMatcher) matchEventTime(stored *blueprint.Blueprint, is *blueprint.Op
 // reads. The results of a top depend on its whole rows. Adding a column note would thus seem to
 // change the key of each step downstream of the top, unless the comparison ignores that column.
 func unreadAdditions(before, now *blueprint.Blueprint) map[string][]string {
-	g, added := cmp.Or(blueprint.GraphOf(now), new(dag.Graph)), map[string][]string{}
+	g, added := cmp.Or(now.Graph(), new(dag.Graph)), map[string][]string{}
 	for i := range g.Operators {
 		o := &g.Operators[i]
-		was := blueprint.Predecessor(before, o.Name, o.Previously)
+		was := before.Predecessor(o.Name, o.Previously)
 		if was == nil || o.Compiled.Traits.Results != verb.Rankings {
 			continue
 		}

@@ -44,7 +44,7 @@ func Released(stored, now *blueprint.Blueprint) released.Conversion {
 // on the rule SharedKeysHaveOneForm of package rules, because the bytes of a key may depend on the
 // key form in one spelling and not in another.
 func Plans(before, now *blueprint.Blueprint) *decision.Comparison {
-	c := &decision.Comparison{Now: blueprint.Clone(withFormerNames(before, now)), Stored: blueprint.Clone(before)}
+	c := &decision.Comparison{Now: withFormerNames(before, now).Clone(), Stored: before.Clone()}
 	keys := newKeyMatcher(before, c.Now)
 	for _, p := range diff.PairsOf(c.Stored, c.Now) {
 		keys.matchEventTime(c.Stored, p.Is)
@@ -136,8 +136,8 @@ func matchQuotes(p diff.Pair) {
 	if lister, ok := stored.(columnLister); ok && sameColumns {
 		lister.ListColumnsAs(state)
 	}
-	blueprint.SetState(p.Was, stored)
-	blueprint.SetState(p.Is, state)
+	p.Was.SetState(stored)
+	p.Is.SetState(state)
 }
 
 // quoter is a verb.State whose description quotes expressions.
@@ -162,7 +162,7 @@ func quoterOf(p diff.Pair, o *blueprint.OperatorBlueprint) quoter {
 		layout.Fields = slices.Clone(layout.Fields)
 		return &layout
 	}
-	state, _ := blueprint.StateOf(blueprint.VerbsOf(p.Now), o) // Compare reports the error
+	state, _ := blueprint.StateOf(p.Now.Verbs(), o) // Compare reports the error
 	q, _ := state.(quoter)
 	return q
 }
@@ -187,8 +187,8 @@ func differsOnlyInQuotes(p diff.Pair) bool {
 		}
 	}
 	sameName := func(a, b verb.TableSpec) bool { return a.Name == b.Name }
-	stored, errWas := blueprint.StateOf(blueprint.VerbsOf(p.Now), p.Was)
-	state, errIs := blueprint.StateOf(blueprint.VerbsOf(p.Now), p.Is)
+	stored, errWas := blueprint.StateOf(p.Now.Verbs(), p.Was)
+	state, errIs := blueprint.StateOf(p.Now.Verbs(), p.Is)
 	return errWas == nil && errIs == nil && slices.EqualFunc(stored.Tables(), state.Tables(), sameName) &&
 		strings.NewReplacer(spellings...).Replace(string(p.Is.StateSpec)) == string(p.Was.StateSpec)
 }

@@ -22,7 +22,7 @@ import (
 // compiler.follow_renames, it returns now itself, and only an explicit previously moves state to
 // another name.
 func withFormerNames(before, now *blueprint.Blueprint) *blueprint.Blueprint {
-	if !blueprint.SettingsOf(now).FollowRenames {
+	if !now.Settings().FollowRenames {
 		return now
 	}
 
@@ -33,7 +33,7 @@ func withFormerNames(before, now *blueprint.Blueprint) *blueprint.Blueprint {
 			p := diff.NewPair(before, now, was, is)
 			// To take over the state, the new operator must be able to store state itself, and must
 			// not already continue another stored operator.
-			if inspect.OwnsEntries(now, is) && blueprint.Predecessor(before, is.Name, is.Previously) == nil && samePlace(p) {
+			if inspect.OwnsEntries(now, is) && before.Predecessor(is.Name, is.Previously) == nil && samePlace(p) {
 				pairs = append(pairs, p)
 			}
 		}
@@ -73,8 +73,8 @@ func removedOwners(before, now *blueprint.Blueprint) (removed []*blueprint.Opera
 // The new operator may have further accumulators if it is an aggregate.
 func samePlace(p diff.Pair) bool {
 	sharesTopic := func(k blueprint.SinkBlueprint) bool {
-		return blueprint.Reaches(p.Now, p.Is.Name, k.From) &&
-			blueprint.Reaches(p.Before, p.Was.Name, inspect.WrittenTo(p.Before, k.Topic))
+		return p.Now.Reaches(p.Is.Name, k.From) &&
+			p.Before.Reaches(p.Was.Name, inspect.WrittenTo(p.Before, k.Topic))
 	}
 	if p.Was.StateVerb() != p.Is.StateVerb() || !slices.ContainsFunc(p.Now.Sinks, sharesTopic) {
 		return false
@@ -98,7 +98,7 @@ func samePlace(p diff.Pair) bool {
 // and the same input values.
 func keepsAccumulators(p diff.Pair) bool {
 	sameSteps := p.SameSteps()
-	stored, current := blueprint.Accumulators(p.Was), blueprint.Accumulators(p.Is)
+	stored, current := p.Was.Accumulators(), p.Is.Accumulators()
 	return diff.EachMatches(stored, current, func(was, is accumulate.Field) bool {
 		return sameSteps && was.SameCall(is) || was.Function == is.Function && p.SameValue(was.Argument, is.Argument)
 	})

@@ -25,7 +25,7 @@ import (
 // has the same function and is read in the same way. At least one of the two names must be
 // generated. Two different names that the user has chosen are not matched here.
 func matchByColumns(p diff.Pair, stored accumulate.Fields) {
-	current := blueprint.Accumulators(p.Is)
+	current := p.Is.Accumulators()
 	// sources has, for each new field, the index of the stored field that it already continues, or -1.
 	sources := current.Match(stored)
 	removed, added := map[string][]*accumulate.Field{}, map[string][]string{}
@@ -59,7 +59,7 @@ func isGenerated(name string) bool { return strings.Contains(name, "$") }
 // replaced by its function, and that of f by a text such as "this sum".
 func useOf(b *blueprint.Blueprint, aggregate *blueprint.OperatorBlueprint, f accumulate.Field) string {
 	functions := map[string]string{}
-	for _, other := range blueprint.Accumulators(aggregate) {
+	for _, other := range aggregate.Accumulators() {
 		functions[other.Name] = other.Function
 	}
 	functions[f.Name] = "this " + f.Function

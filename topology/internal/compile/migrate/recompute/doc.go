@@ -9,7 +9,7 @@
 // A blueprint, also called a plan, is the description of a pipeline that a checkpoint stores. Each
 // of its steps has the field Mirrors, which names the steps from which its state is made. If the
 // operator total counts the rows of the table shops, then total mirrors shops.rows, and total.rows
-// mirrors total. Copied is true if the step has a sorted copy. blueprint.GraphOf returns the
+// mirrors total. Copied is true if the step has a sorted copy. Blueprint.Graph returns the
 // compiled pipeline (the graph) of a plan, and nil for a plan that was only parsed from its stored
 // form. No backfill is planned if the new plan has no graph.
 //

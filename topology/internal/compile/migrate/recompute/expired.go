@@ -37,7 +37,7 @@ func (p *planner) lacksExpired(stream string) bool {
 
 	// The state of a stage Rows says that rows leave it only if its flag Final is set, and some
 	// tables with final rows lack that flag. So the operator that makes the table is asked too.
-	o := blueprint.GraphOf(p.now).Operator(stepname.Owner(table))
+	o := p.now.Graph().Operator(stepname.Owner(table))
 	if rows != "" && o != nil && o.Compiled.MakesFinal && o.Rows != nil && !o.Rows.State.Final {
 		return true
 	}
@@ -48,7 +48,7 @@ func (p *planner) lacksExpired(stream string) bool {
 // operator that makes the stream, in one upstream, or in a stage of those.
 func (p *planner) followsExpiry(b *blueprint.Blueprint, stream string) bool {
 	return slices.ContainsFunc(b.Operators, func(o blueprint.OperatorBlueprint) bool {
-		return blueprint.Reaches(b, stepname.Owner(o.Name), []string{stream}) && p.forgets(&o)
+		return b.Reaches(stepname.Owner(o.Name), []string{stream}) && p.forgets(&o)
 	})
 }
 
@@ -60,7 +60,7 @@ func (p *planner) forgets(o *blueprint.OperatorBlueprint) bool {
 	}
 	// The error can be ignored: a table whose stored description cannot be read does not keep its
 	// state, and so is not scanned.
-	state, _ := blueprint.StateOf(blueprint.VerbsOf(p.now), o)
+	state, _ := blueprint.StateOf(p.now.Verbs(), o)
 	f, ok := state.(forgetter)
 	return ok && f.Forgets()
 }

@@ -69,7 +69,7 @@ func (p *planner) needsNoExpiredRows(o *dag.OperatorNode) bool {
 // the last one of a row that the table no longer has.
 func (p *planner) mayHoldChanges(o *dag.OperatorNode) bool {
 	return slices.ContainsFunc(p.stepsOf(o), func(t *decision.Transition) bool {
-		return inspect.WaitingIn(blueprint.VerbsOf(p.now), p.before, t.From) != ordering.Never
+		return inspect.WaitingIn(p.now.Verbs(), p.before, t.From) != ordering.Never
 	})
 }
 

@@ -67,9 +67,9 @@ func (p *planner) replaysStream(o *dag.OperatorNode) bool {
 	if !ok || p.now.Operator(o.Name).Copied || p.followsExpiry(p.now, o.Name) {
 		return false
 	}
-	return !slices.ContainsFunc(blueprint.GraphOf(p.now).Sources, func(s dag.SourceNode) bool {
-		resumes := s.Rows == nil && blueprint.Resumes(p.before, s.Name)
-		return resumes && blueprint.Reaches(p.now, s.Name, o.InputsBySide()[side])
+	return !slices.ContainsFunc(p.now.Graph().Sources, func(s dag.SourceNode) bool {
+		resumes := s.Rows == nil && p.before.Resumes(s.Name)
+		return resumes && p.now.Reaches(s.Name, o.InputsBySide()[side])
 	})
 }
 
@@ -77,7 +77,7 @@ func (p *planner) replaysStream(o *dag.OperatorNode) bool {
 // same keys. It reports false if the stored input had a sorted copy. StateArgs has the description
 // of each side's columns.
 func (p *planner) storesAlike(was, is *blueprint.OperatorBlueprint, side int) bool {
-	were, are := blueprint.Sides(was)[side], blueprint.Sides(is)[side]
+	were, are := was.Sides()[side], is.Sides()[side]
 	if inspect.CopiedInputs(p.before, &blueprint.OperatorBlueprint{From: were}) != nil {
 		return false
 	}

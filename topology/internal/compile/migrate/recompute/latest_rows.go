@@ -86,14 +86,14 @@ func (p *planner) sameOrigins(was, is string) bool {
 	}
 
 	// did and does are the stored and the new operator that make the table.
-	verbs, former := blueprint.VerbsOf(p.now), p.list.To(table).From
+	verbs, former := p.now.Verbs(), p.list.To(table).From
 	did, does := p.before.Operator(makerOf(verbs, p.before, former)), p.now.Operator(makerOf(verbs, p.now, table))
 	were, are := did.From, does.From
 	stream := action.Get[*action.KeepStream](p.list.To(does.Name).Actions)
 	// A join that keeps its stored stream also keeps the keys of that side, so only the side of the
 	// table is compared.
 	if stream != nil {
-		were, are = blueprint.Sides(did)[1-stream.Side], blueprint.Sides(does)[1-stream.Side]
+		were, are = did.Sides()[1-stream.Side], does.Sides()[1-stream.Side]
 	}
 	return p.sameKeyLayout(p.before.Operator(former), p.now.Operator(table)) && did.KeyMeans == does.KeyMeans &&
 		slices.EqualFunc(were, are, p.sameOrigins)
@@ -102,7 +102,7 @@ func (p *planner) sameOrigins(was, is string) bool {
 // ageRows makes the stored rows older than all new ones where a source gets another clock, because
 // the times of two clocks cannot be compared.
 func ageRows(before, now *blueprint.Blueprint, list decision.List) {
-	g := blueprint.GraphOf(now)
+	g := now.Graph()
 	if g == nil {
 		return
 	}
@@ -158,13 +158,13 @@ func warnOfDatedPairs(t *decision.Transition, o *dag.OperatorNode) {
 // it ages them, which makes them older than all new rows (latest.Version.Of). If the stored rows
 // were not aged too, they would win over those records, which came after them.
 func changesClock(before, now *blueprint.Blueprint, stream string) bool {
-	return slices.ContainsFunc(blueprint.GraphOf(now).Sources, func(s dag.SourceNode) bool {
-		had, known := blueprint.ShowedEventTime(before, s.Name)
+	return slices.ContainsFunc(now.Graph().Sources, func(s dag.SourceNode) bool {
+		had, known := before.ShowedEventTime(s.Name)
 		// The source starts or ceases to show its event time, or takes that time from elsewhere.
 		changes := known && had != s.ShowsEventTime() || blueprint.ChangesEventTime(before, now, s.Name)
-		timed, _ := blueprint.HadEventTime(before, s.Name)
+		timed, _ := before.HadEventTime(s.Name)
 		loses := timed && !s.Time.IsEventTime()
-		return (changes || loses) && blueprint.Reaches(now, s.Name, []string{stream})
+		return (changes || loses) && now.Reaches(s.Name, []string{stream})
 	})
 }
 

@@ -25,17 +25,17 @@ const storedRowsHaveTheColumnsInUse decision.Rule = "StoredRowsHaveTheColumnsInU
 
 // announceNulls adds a change for each column that stored rows lack and the pipeline reads. It
 // notes the unread ones in action.RememberNulls, and the next edit gets them from
-// blueprint.LackingOf. It skips two kinds of steps. One stores records only while it sorts a
+// Blueprint.Lacking. It skips two kinds of steps. One stores records only while it sorts a
 // backlog, and the package named waiting checks those records. The other is a top that never emits
 // a stored row again; see noteHiddenNulls.
 func announceNulls(before, now *blueprint.Blueprint, list decision.List) {
 	for i := range list {
 		t := &list[i]
-		is, earlier := now.Operator(t.To), blueprint.LackingOf(before)[t.From]
+		is, earlier := now.Operator(t.To), before.Lacking()[t.From]
 		p := diff.NewPair(before, now, before.Operator(t.From), is)
 		// Inputs has the conversion of each side's stored rows, and is nil if this edit needs none.
 		mayLack := !t.Empty && (t.Inputs() != nil || earlier != nil) && !p.QueuesOnlyBacklog()
-		if mayLack && inspect.StoresRecords(blueprint.VerbsOf(now), is) && !inspect.ShowsNoStoredRow(now, is) {
+		if mayLack && inspect.StoresRecords(now.Verbs(), is) && !inspect.ShowsNoStoredRow(now, is) {
 			announceNullsOf(t, now, earlier)
 		}
 		noteHiddenNulls(t, before, now)
@@ -47,7 +47,7 @@ func announceNulls(before, now *blueprint.Blueprint, list decision.List) {
 func announceNullsOf(t *decision.Transition, now *blueprint.Blueprint, earlier []string) {
 	is := now.Operator(t.To)
 	// StateOf cannot fail here: such a step would start empty, and announceNulls skips those.
-	state, _ := blueprint.StateOf(blueprint.VerbsOf(now), is)
+	state, _ := blueprint.StateOf(now.Verbs(), is)
 	inputs := inspect.StoredInputs(is, state)
 	announce := func(field, reason string) {
 		t.Break(storedRowsHaveTheColumnsInUse, decision.Change{
@@ -122,7 +122,7 @@ func earlierNulls(
 		return nil
 	}
 
-	listed := blueprint.LackingOf(before)[t.From+stepname.Rows]
+	listed := before.Lacking()[t.From+stepname.Rows]
 	for _, name := range inspect.ColumnNames(is.Step.Inputs[verb.Left]) {
 		stored := name
 		if t.RenamesColumns() {
@@ -140,7 +140,7 @@ func earlierNulls(
 // from the converted rows of owner, so its columns already have their new names.
 func renameHiddenNulls(c *decision.Comparison, owner *decision.Transition) {
 	lacking := blueprint.Lacking{}
-	maps.Copy(lacking, blueprint.LackingOf(c.Before))
+	maps.Copy(lacking, c.Before.Lacking())
 	lacking[owner.From+stepname.Rows] = earlierNulls(owner, c.Before, c.Now.Operator(owner.To))
-	blueprint.SetLacking(c.Before, lacking)
+	c.Before.SetLacking(lacking)
 }

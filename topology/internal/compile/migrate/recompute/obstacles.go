@@ -30,12 +30,12 @@ type Obstacles []Obstacle
 
 // Follows reports whether the results of a step reach the obstacle.
 func (o Obstacle) Follows(now *blueprint.Blueprint, step string) bool {
-	return blueprint.Reaches(now, stepname.Owner(step), []string{o.Stream})
+	return now.Reaches(stepname.Owner(step), []string{o.Stream})
 }
 
 // concerns reports whether a step belongs to the obstacle, or lies upstream or downstream of it.
 func (o Obstacle) concerns(now *blueprint.Blueprint, step string) bool {
-	return o.Follows(now, step) || blueprint.Reaches(now, o.Stream, []string{stepname.Owner(step)})
+	return o.Follows(now, step) || now.Reaches(o.Stream, []string{stepname.Owner(step)})
 }
 
 // tiedSteps returns the steps whose state can only continue together with that of an obstacle. A

@@ -55,8 +55,8 @@ func addOmittedTable(c *decision.Comparison, owner *decision.Transition, table *
 	stored := *table
 	stored.Name, stored.From = owner.From+stepname.Rows, []string{owner.From}
 	stored.Previously, stored.Mirrors, stored.Copied = "", nil, false
-	blueprint.SetState(&stored, state)
-	blueprint.InsertBeforeReaders(c.Before, stored)
+	stored.SetState(state)
+	c.Before.InsertBeforeReaders(stored)
 	assumeSinkKeys(c, stored.Name)
 	// The plan lists the columns that older rows of a table lack (blueprint.Lacking). The restore
 	// makes this table from converted entries, so that list must use the new column names.
@@ -115,10 +115,10 @@ func assumeSinkKeys(c *decision.Comparison, table string) {
 // withOmittedTables returns a copy of the stored plan with the steps that addOmittedTables has
 // added.
 func withOmittedTables(c *decision.Comparison, stored *blueprint.Blueprint) *blueprint.Blueprint {
-	plan := blueprint.Clone(stored)
+	plan := stored.Clone()
 	for _, o := range c.Before.Operators {
 		if c.Omitted[o.Name] != nil {
-			blueprint.InsertBeforeReaders(plan, o)
+			plan.InsertBeforeReaders(o)
 		}
 	}
 	return plan

@@ -106,7 +106,7 @@ type planner struct {
 func planBackfill(
 	before, now *blueprint.Blueprint, list decision.List, refresh bool, forced []string,
 ) (decision.List, Obstacles) {
-	if blueprint.GraphOf(now) == nil {
+	if now.Graph() == nil {
 		return list, nil
 	}
 	p := planner{
@@ -121,8 +121,8 @@ func planBackfill(
 	}
 
 	var blocked Obstacles
-	for i := range blueprint.GraphOf(now).Operators {
-		o := &blueprint.GraphOf(now).Operators[i]
+	for i := range now.Graph().Operators {
+		o := &now.Graph().Operators[i]
 		if err := p.operator(o); err != nil {
 			blocked = append(blocked, Obstacle{o.Name, err})
 		}

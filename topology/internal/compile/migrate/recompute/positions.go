@@ -53,7 +53,7 @@ func positionStore(verbs *dag.Registry, b *blueprint.Blueprint, name string) str
 	if len(store.From) > 1 || store.Step.Kind != steps.Map || b.Operator(store.Name+stepname.Rows) == nil {
 		return ""
 	}
-	if g := blueprint.GraphOf(b); g != nil && !keyedByPosition(g.Operator(store.Name), column) {
+	if g := b.Graph(); g != nil && !keyedByPosition(g.Operator(store.Name), column) {
 		return ""
 	}
 	return store.Name
@@ -87,8 +87,8 @@ func makerOf(verbs *dag.Registry, b *blueprint.Blueprint, step string) string {
 
 // storeOf returns the store behind o if o is such a top, and otherwise o itself.
 func (p *planner) storeOf(o *dag.OperatorNode) *dag.OperatorNode {
-	if store := positionStore(blueprint.VerbsOf(p.now), p.now, o.Name); store != "" {
-		return blueprint.GraphOf(p.now).Operator(store)
+	if store := positionStore(p.now.Verbs(), p.now, o.Name); store != "" {
+		return p.now.Graph().Operator(store)
 	}
 	return o
 }

@@ -47,11 +47,11 @@ func (p *planner) kindOf(b *blueprint.Blueprint, name string) action.ReaderKind 
 	if o == nil {
 		return action.NotRecomputable
 	}
-	if positionStore(blueprint.VerbsOf(p.now), b, name) != "" {
+	if positionStore(p.now.Verbs(), b, name) != "" {
 		return action.TableMaker
 	}
 
-	state, err := blueprint.StateOf(blueprint.VerbsOf(p.now), o)
+	state, err := blueprint.StateOf(p.now.Verbs(), o)
 	if r, ok := state.(recomputer); err != nil || !ok || !r.Recomputable() {
 		return action.NotRecomputable
 	}
@@ -101,7 +101,7 @@ func (p *planner) computeTable(o *dag.OperatorNode, reason string) error {
 	if o.Unpacks {
 		return fmt.Errorf("%s passes its results on as a stream", p.name(o.Name))
 	}
-	verbs := blueprint.VerbsOf(p.now)
+	verbs := p.now.Verbs()
 	for _, t := range p.stepsOf(o) {
 		was := p.before.Operator(t.From)
 		// The stored step was of another kind, such as an aggregate over a stream. Emptying it
@@ -143,14 +143,14 @@ func (p *planner) computeLookup(o *dag.OperatorNode, reason string) error {
 	t := p.list.To(o.Name)
 	was, is := p.before.Operator(t.From), p.now.Operator(t.To)
 	wasLookup := p.kindOf(p.before, t.From) == action.Lookup
-	for i := range blueprint.GraphOf(p.now).Sources {
+	for i := range p.now.Graph().Sources {
 		// A lookup reads the source of its table to the end before it takes records of its stream
 		// (Awaited). It can also make the source preload, so that its initial rows are due before
 		// all other records. Suppose that the old job has read only some of those rows, and o did
 		// not look the source up before. The remaining rows would then overtake the ones that were
 		// read earlier and still wait at their event times.
-		s := &blueprint.GraphOf(p.now).Sources[i]
-		if s.Awaited && blueprint.Loading(p.before, s.Name) && looksUp(p.now, is, s.Name) &&
+		s := &p.now.Graph().Sources[i]
+		if s.Awaited && p.before.Loading(s.Name) && looksUp(p.now, is, s.Name) &&
 			(!wasLookup || !looksUp(p.before, was, s.Name)) {
 			return fmt.Errorf("%s has not read its initial rows yet; let the old pipeline finish that", p.name(s.Name))
 		}
@@ -189,7 +189,7 @@ func (p *planner) computeLookup(o *dag.OperatorNode, reason string) error {
 // looksUp reports whether a source feeds the right side of o, which is the table of a lookup.
 func looksUp(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint, source string) bool {
 	_, right := inspect.JoinSides(o)
-	return blueprint.Reaches(b, source, right)
+	return b.Reaches(source, right)
 }
 
 // sameStreamSide reports whether two lookups store the records of their streams alike: under the
@@ -222,7 +222,7 @@ func keepHeldRecords(_, _ time.Time) verb.Migration {
 // computeBypassed computes the bypassed operators among some streams, whose reader needs a scan.
 func (p *planner) computeBypassed(streams []string) error {
 	for _, stream := range streams {
-		o := blueprint.GraphOf(p.now).Operator(stream)
+		o := p.now.Graph().Operator(stream)
 		if o == nil || p.tables[stream+stepname.Rows] != keptTable {
 			continue
 		}

@@ -64,7 +64,7 @@ func noteStoredSources(before, now *blueprint.Blueprint, list decision.List) {
 	for i := range list { // a new step sorts by the clocks of its sources too
 		if is := now.Operator(list[i].To); is != nil && (inspect.HasTTL(now, is) || inspect.ComparesTimes(now, is)) {
 			lost := slices.DeleteFunc(inspect.SourcesOf(now, is.Name), func(s string) bool {
-				had, _ := blueprint.HadEventTime(before, s)
+				had, _ := before.HadEventTime(s)
 				return !had || !diff.JumpsToKafkaTime(before, now, s)
 			})
 			if len(lost) > 0 {

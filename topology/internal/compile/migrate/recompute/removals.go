@@ -61,7 +61,7 @@ func removal(
 	}
 	lose := func(reason string, args ...any) { t.Lose(removedStateIsRedundant, verb.Dropped, reason, args...) }
 
-	switch _, err := blueprint.StateOf(blueprint.VerbsOf(now), o); {
+	switch _, err := blueprint.StateOf(now.Verbs(), o); {
 	case err != nil:
 		lose("%v", err)
 	case !o.HasState():
@@ -79,7 +79,7 @@ func removal(
 		lose("the state of %s replaces it under this name", names.Step(replacement))
 	// With this setting, which SQL jobs have, package match recognizes a rename by itself, but only
 	// if little else changes.
-	case blueprint.SettingsOf(now).FollowRenames:
+	case now.Settings().FollowRenames:
 		lose("it was removed from the pipeline; if it was renamed, " +
 			"deploy the new name first and the other changes afterwards, and let a renamed table keep its topic")
 	default:
@@ -99,7 +99,7 @@ func removal(
 // waiting downstream. They are also needless if the operator continues as its sorted copy, which
 // never had the stage.
 func sequenceIsObsolete(stored *blueprint.OperatorBlueprint, before, now *blueprint.Blueprint) bool {
-	g := blueprint.GraphOf(now)
+	g := now.Graph()
 	if g == nil || stored.StateKind != stage.Sequence {
 		return false
 	}
@@ -113,7 +113,7 @@ func sequenceIsObsolete(stored *blueprint.OperatorBlueprint, before, now *bluepr
 	// reader. So the table is left out of the search for waiting results below.
 	if owner.Rows == nil {
 		isTable := func(o blueprint.OperatorBlueprint) bool { return o.Name == owner.Name+stepname.Rows }
-		before = blueprint.Clone(before)
+		before = before.Clone()
 		before.Operators = slices.DeleteFunc(before.Operators, isTable)
 	}
 
@@ -128,13 +128,13 @@ func sequenceIsObsolete(stored *blueprint.OperatorBlueprint, before, now *bluepr
 // graph.
 func redundant(before, now *blueprint.Blueprint, list decision.List, step *blueprint.OperatorBlueprint) bool {
 	p := planner{before: before, now: now, list: list}
-	return blueprint.GraphOf(now) != nil && p.followsFromTables(step.Name)
+	return now.Graph() != nil && p.followsFromTables(step.Name)
 }
 
 // followsFromTables reports whether a stored step has only what a backfill can compute again from
 // the tables that continue. Removing it then loses nothing.
 func (p *planner) followsFromTables(step string) bool {
-	verbs := blueprint.VerbsOf(p.now)
+	verbs := p.now.Verbs()
 	computed := func(o *blueprint.OperatorBlueprint) bool {
 		return p.kindOf(p.before, makerOf(verbs, p.before, o.Name)) == action.TableMaker
 	}
@@ -148,7 +148,7 @@ func (p *planner) followsFromTables(step string) bool {
 	// Find the tables that a backfill would have to scan: walk upstream past each operator that can
 	// be computed or stores no table. Wherever the walk ends, there must be a stored table that
 	// keeps its state in this edit.
-	origins := blueprint.Skipping(p.before, []string{stepname.Owner(step)}, func(o *blueprint.OperatorBlueprint) bool {
+	origins := p.before.Skipping([]string{stepname.Owner(step)}, func(o *blueprint.OperatorBlueprint) bool {
 		return computed(o) || p.before.Operator(o.Name+stepname.Rows) == nil
 	})
 	return !slices.ContainsFunc(origins, func(origin string) bool {

@@ -40,7 +40,7 @@ func (p *planner) guard(in sinkInput) backfill.Guard {
 	p.warn(in, "%s may keep rows that %s no longer has, because a former key gets a tombstone only if the new "+
 		`keys are known to have its form, such as 7 or {"id":7}; to avoid that, write to a new topic and table`,
 		target.Label, p.name(in.stream))
-	parts := blueprint.GraphOf(p.now).Stream(in.stream).Lineage.KeyParts
+	parts := p.now.Graph().Stream(in.stream).Lineage.KeyParts
 	if len(target.KeyColumns) > 1 {
 		return backfill.Guard{On: true, Example: exampleList(parts)}
 	}

@@ -81,7 +81,7 @@ func (p *planner) inherit(in sinkInput) bool {
 // is empty for a sink that writes the keys of its table as they are. The variable layout describes
 // the parts of the new table's key.
 func (p *planner) translateFormer(table, was string, in sinkInput) (sinkkeys.Translation, bool) {
-	layout, only := keycover.LayoutOf(blueprint.GraphOf(p.now), in.stream), p.onlyKey(in.table)
+	layout, only := keycover.LayoutOf(p.now.Graph(), in.stream), p.onlyKey(in.table)
 	formerMaker, maker := p.before.Operator(stepname.Owner(table)), p.now.Operator(stepname.Owner(in.table))
 	keys, ok := sinkkeys.Translate(was, in.TableKey, layout, only)
 	switch {
@@ -154,7 +154,7 @@ const rebuildOrMove = "to avoid that, use weir rebuild or write to a new topic"
 // GROUP BY. It returns "" for other tables. That includes a join and a verb with KeyMeans, whose
 // results may have other keys than the expression gives.
 func (p *planner) onlyKey(table string) string {
-	o := blueprint.GraphOf(p.now).Operator(stepname.Owner(table))
+	o := p.now.Graph().Operator(stepname.Owner(table))
 	if o == nil || o.Key == nil || o.Compiled.TwoInputs != nil || o.Compiled.KeyMeans != "" {
 		return ""
 	}
@@ -183,7 +183,7 @@ func (p *planner) translateRetired(was string, in sinkInput) (sinkkeys.Translati
 		return sinkkeys.Translation{}, true
 	}
 
-	layout := keycover.LayoutOf(blueprint.GraphOf(p.now), in.stream)
+	layout := keycover.LayoutOf(p.now.Graph(), in.stream)
 	// A retired key is a key of the topic, such as {"region":"eu","id":7}. So solve as if the
 	// former table had that key, and its sink had copied each column.
 	before := keycover.AsSQL(sinkkeys.AsExpression(sinkkeys.TopicKey(names, values)))

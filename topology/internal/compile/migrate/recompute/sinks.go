@@ -104,7 +104,7 @@ func (p *planner) sink(k *blueprint.SinkBlueprint, stream string) error {
 	case cause != "":
 		p.warn(in, "%s, so a row of %s is written only when it changes; %s", cause, p.name(stream), remedy)
 	// A scanned row has no trace, so its value would decide the branch.
-	case blueprint.GraphOf(p.now).CopiesUnions(k.Name, stream):
+	case p.now.Graph().CopiesUnions(k.Name, stream):
 		p.refuse(in, "the stored rows of %s lack the branches of their Avro unions, so the topic %s gets a row only "+
 			"when it changes; to write all rows, use weir rebuild", p.name(stepname.Owner(in.table)), k.Topic)
 	default:
@@ -123,7 +123,7 @@ func hasLostRows(before, now *blueprint.Blueprint, k *blueprint.SinkBlueprint) b
 	return slices.Contains(before.Recreated, k.Topic) &&
 		slices.ContainsFunc(inspect.SinksOfSameTopic(now, k.Name), func(s *dag.SinkNode) bool {
 			_, destination := dag.DestinationOf(s)
-			return s.Served.Given() || destination == nil && blueprint.GraphOf(now).WritesRows(s)
+			return s.Served.Given() || destination == nil && now.Graph().WritesRows(s)
 		})
 }
 
@@ -267,7 +267,7 @@ func (p *planner) misreadsFormerKeys(in sinkInput) bool {
 	if was == nil || p.tables[in.table] != recomputedTable || p.sameKeyLayout(was, p.now.Operator(in.table)) {
 		return false
 	}
-	return slices.ContainsFunc(blueprint.GraphOf(p.now).Sinks, func(s dag.SinkNode) bool {
+	return slices.ContainsFunc(p.now.Graph().Sinks, func(s dag.SinkNode) bool {
 		return s.Name == in.Name && s.Inputs[0].Key != nil
 	})
 }

@@ -53,7 +53,7 @@ func extendBackfill(
 // anyway, or if the star has in-flight records and cannot continue as a star.
 func joinsToCompute(before, now *blueprint.Blueprint, planned decision.List) (joins []string) {
 	for _, t := range planned.Continuing() {
-		stored := blueprint.StarOf(before, t.From)
+		stored := before.StarOf(t.From)
 		// Only the joins themselves are listed, and not their stages.
 		if stored == nil || stepname.Owner(t.To) != t.To {
 			continue
@@ -160,7 +160,7 @@ func continueStars(before, now *blueprint.Blueprint, list decision.List) {
 
 		offered := continuedStar(was.Star, before, now, list)
 		note := "it leaves its star join, and stores its own copy of the rows"
-		if offered != nil && !hasInFlight(before, was.Star) && blueprint.IsWasteful(before, was.Star) {
+		if offered != nil && !hasInFlight(before, was.Star) && before.IsWasteful(was.Star) {
 			offered, note = nil, "it leaves its star join, because an inner join drops most rows"
 		}
 		for i := range list {

@@ -29,7 +29,7 @@ const backfillEndsBeforeTheNextEdit decision.Rule = "BackfillEndsBeforeTheNextEd
 func resumeBackfill(before, now *blueprint.Blueprint, list decision.List) bool {
 	work := before.Backfill
 	// pipelineText omits the expression trees, so SameStep compares those for each step.
-	if work == nil || blueprint.GraphOf(now) == nil ||
+	if work == nil || now.Graph() == nil ||
 		pipelineText(before) != pipelineText(asRankedIn(before, now)) ||
 		slices.ContainsFunc(diff.PairsOf(before, now), func(p diff.Pair) bool { return !diff.SameStep(p.Was, p.Is) }) {
 		return false

@@ -88,7 +88,7 @@ func refuseIncompleteTables(before, now *blueprint.Blueprint, list decision.List
 	}
 	for _, s := range now.Sources {
 		// The source has stored offsets, and the edit gives it a table.
-		if name := s.Name + stepname.Rows; blueprint.Resumes(before, s.Name) && now.Operator(name) != nil &&
+		if name := s.Name + stepname.Rows; before.Resumes(s.Name) && now.Operator(name) != nil &&
 			before.Operator(name) == nil {
 			list.To(name).GiveUp(newTableGetsAllRows,
 				"the source continues from its offsets, so the table would lack the earlier rows")
@@ -106,14 +106,14 @@ func explainMissingRows(before, now *blueprint.Blueprint, list decision.List) {
 			continue
 		}
 		for _, s := range now.Sources {
-			if blueprint.Resumes(before, s.Name) && blueprint.Reaches(now, s.Name, table.From) {
+			if before.Resumes(s.Name) && now.Reaches(s.Name, table.From) {
 				t.Resuming = append(t.Resuming, s.Name)
 			}
 		}
 		for _, other := range list {
 			// Reading the sources again would not be enough to fill the table. An operator that keeps
 			// its state would count their records twice, or drop them as duplicates or as late.
-			if other.Continues() && blueprint.Reaches(now, other.To, table.From) {
+			if other.Continues() && now.Reaches(other.To, table.From) {
 				t.Resuming = append(t.Resuming, other.To)
 			}
 		}

@@ -102,7 +102,7 @@ func (p *planner) storedState(step string) verb.State {
 		return nil
 	}
 
-	state, _ := blueprint.StateOf(blueprint.VerbsOf(p.now), was) // Compare reports the error
+	state, _ := blueprint.StateOf(p.now.Verbs(), was) // Compare reports the error
 	return state
 }
 

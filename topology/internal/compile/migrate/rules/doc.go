@@ -6,7 +6,7 @@
 // Package migrate tells how to add a rule. A rule returns the reason for a refusal, or "".
 //
 // The field Mirrors of a step names the stored tables that it reads. Copied is true if the step has
-// a sorted copy. blueprint.GraphOf is nil for a plan that was parsed and not compiled.
+// a sorted copy. Blueprint.Graph is nil for a plan that was parsed and not compiled.
 // Transition.Inputs has a keyed.Reshaping for each input, which converts stored rows to their new
 // columns.
 //

@@ -75,7 +75,7 @@ func joinToRevise(p diff.Pair, lacksPairs bool) action.Reviser {
 // results may then wait downstream of it. The state is returned even then, and is nil only if o is
 // no join.
 func reviserOf(p diff.Pair, b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) (action.Reviser, bool) {
-	state, _ := blueprint.StateOf(blueprint.VerbsOf(p.Now), o) // it continues, so it is valid
+	state, _ := blueprint.StateOf(p.Now.Verbs(), o) // it continues, so it is valid
 	join, ok := state.(action.Reviser)
 	return join, ok && join.Revisable() && !p.Sorts(b, o)
 }

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/facts/needed"
-	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
@@ -28,7 +27,7 @@ func (r OnInputs) ReaderRetractsWhatItGot(p diff.Pair, t *decision.Transition) s
 	if stage.IsKind(p.Is.StateKind) {
 		return ""
 	}
-	g := blueprint.GraphOf(p.Now)
+	g := p.Now.Graph()
 	for n, name := range p.Is.Mirrors {
 		// Mirrors lists only the inputs that are tables, so n is not always the side. The tables
 		// are normally the last inputs: the only table of a lookup has n = 0, and is on the right.

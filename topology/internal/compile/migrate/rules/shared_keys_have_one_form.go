@@ -27,7 +27,7 @@ import (
 // operators of both forms can use it. The key value.shop depends on the form even then. If one of
 // the operators that share it has form 0, all get form 0.
 func (r OnInputs) SharedKeysHaveOneForm(p diff.Pair, t *decision.Transition) string {
-	g := blueprint.GraphOf(p.Now)
+	g := p.Now.Graph()
 	if !r.respelledKeys || g == nil || t.KeyForm() != blueprint.CanonicalKeyForm {
 		return ""
 	}

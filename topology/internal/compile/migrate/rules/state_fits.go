@@ -64,7 +64,7 @@ func firstVerdict(p diff.Pair, declaredSameKeys bool) decision.Transition {
 		t.Empty = true
 		// If the stored state cannot be decoded, as when this binary lacks its verb, give that as
 		// the reason.
-		if _, err := blueprint.StateOf(blueprint.VerbsOf(p.Now), was); err != nil {
+		if _, err := blueprint.StateOf(p.Now.Verbs(), was); err != nil {
 			t.Lose(statefulStepStaysStateful, verb.Dropped, "%v", err)
 			break
 		}

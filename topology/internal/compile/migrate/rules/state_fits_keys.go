@@ -57,7 +57,7 @@ func keyWithFormulas(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) str
 
 // keyInScript returns the columns of the current key as a script names them, or "".
 func keyInScript(p diff.Pair) string {
-	g := blueprint.GraphOf(p.Now)
+	g := p.Now.Graph()
 	if g == nil {
 		return ""
 	}
@@ -74,8 +74,8 @@ func keyInScript(p diff.Pair) string {
 // the meanings of the two keys.
 func changedKeyColumns(p diff.Pair) string {
 	var changes []string
-	blueprint.Skipping(p.Now, p.Is.From, func(is *blueprint.OperatorBlueprint) bool {
-		was := cmp.Or(blueprint.Predecessor(p.Before, is.Name, is.Previously), is)
+	p.Now.Skipping(p.Is.From, func(is *blueprint.OperatorBlueprint) bool {
+		was := cmp.Or(p.Before.Predecessor(is.Name, is.Previously), is)
 		for _, c := range is.Step.Columns {
 			former := was.Step.Column(c.Name)
 			quoted := strings.Contains(p.Is.KeyMeans, c.Text) && strings.Contains(p.Was.KeyMeans, former.Text)

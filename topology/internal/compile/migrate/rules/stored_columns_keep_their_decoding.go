@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
 	"github.com/weirstream/weir/topology/internal/connect/decode"
@@ -26,7 +25,7 @@ import (
 func (OnStep) StoredColumnsKeepTheirDecoding(p diff.Pair, t *decision.Transition) string {
 	// Both map a column to its decoding. Replaces reports whether the new one may give a value
 	// another meaning.
-	before, now := blueprint.ConversionsOf(p.Before, p.Was.Name), blueprint.ConversionsOf(p.Now, p.Is.Name)
+	before, now := p.Before.ConversionsOf(p.Was.Name), p.Now.ConversionsOf(p.Is.Name)
 	for _, column := range slices.Sorted(maps.Keys(now)) {
 		if was, is := before[column], now[column]; was != is && decode.IsProtobufForm(was) && decode.IsProtobufForm(is) {
 			return fmt.Sprintf("the column %s is stored as %s and is now read as %s; to keep the state, "+

@@ -64,7 +64,7 @@ func (r recordPaths) judge(p diff.Pair, t *decision.Transition) string {
 	// finished results that are already encoded for a sink, or it normally processes records on
 	// arrival and queues them only at times, as during a backlog. Package waiting checks such a
 	// queue.
-	case !inspect.StoresRecords(blueprint.VerbsOf(p.Now), was), inspect.SortsResults(was), p.QueuesOnlyBacklog():
+	case !inspect.StoresRecords(p.Now.Verbs(), was), inspect.SortsResults(was), p.QueuesOnlyBacklog():
 		t.Note("its input is now computed in another way, which applies only to new records")
 	// The steps before it have changed, but the stored columns in use still mean the same.
 	// SameResults checks that for the stored results of an aggregate.

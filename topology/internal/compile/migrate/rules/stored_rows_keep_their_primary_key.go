@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/formats/stepname"
-	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
@@ -26,7 +25,7 @@ import (
 // With compiler.keep_kafka_keys, a table that gains primary_key keeps its Kafka keys, because the
 // operators downstream and the output topics have those keys too.
 func (OnStep) StoredRowsKeepTheirPrimaryKey(p diff.Pair, t *decision.Transition) string {
-	graph := blueprint.GraphOf(p.Now)
+	graph := p.Now.Graph()
 	if graph == nil {
 		return ""
 	}
@@ -36,7 +35,7 @@ func (OnStep) StoredRowsKeepTheirPrimaryKey(p diff.Pair, t *decision.Transition)
 	if source == nil || slices.Equal(stored, source.Decoding.PrimaryKey()) {
 		return ""
 	}
-	if stored == nil && blueprint.SettingsOf(p.Now).KeepKafkaKeys {
+	if stored == nil && p.Now.Settings().KeepKafkaKeys {
 		t.Do(action.KeepKafkaKeys{})
 		t.Note("its rows keep their Kafka keys")
 		return ""

@@ -22,8 +22,8 @@ import (
 // source from which a query reads a DOUBLE. A job that stops at each record error needs no check,
 // because it has never taken a checkpoint with a rejected row.
 func (OnStep) StoredRowsWereNotRejected(p diff.Pair, t *decision.Transition) string {
-	graph := blueprint.GraphOf(p.Now)
-	if graph == nil || !blueprint.RejectedNonFinite(p.Before) {
+	graph := p.Now.Graph()
+	if graph == nil || !p.Before.RejectedNonFinite() {
 		return ""
 	}
 	source := graph.Source(stepname.Owner(t.To))
@@ -48,10 +48,10 @@ func (OnStep) StoredRowsWereNotRejected(p diff.Pair, t *decision.Transition) str
 // doublesReadFrom returns the names of the fields that the operators downstream of a source read as a
 // DOUBLE, or cast to one. Some of those may be fields of another input.
 func doublesReadFrom(b *blueprint.Blueprint, source string) map[string]bool {
-	fields, graph := map[string]bool{}, blueprint.GraphOf(b)
+	fields, graph := map[string]bool{}, b.Graph()
 	for i := range graph.Operators {
 		o := &graph.Operators[i]
-		if !blueprint.Reaches(b, source, o.Inputs()) {
+		if !b.Reaches(source, o.Inputs()) {
 			continue
 		}
 		for _, program := range o.Programs() {

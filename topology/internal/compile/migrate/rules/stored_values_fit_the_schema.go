@@ -33,16 +33,16 @@ import (
 // pipeline reads in another way. For an enum, the restore refuses only if a row has an affected value.
 // Checkpoints remember the fields that are not read yet.
 func (OnStep) StoredRowsFitTheSchema(p diff.Pair, t *decision.Transition) string {
-	graph := blueprint.GraphOf(p.Now)
+	graph := p.Now.Graph()
 	if graph == nil || graph.Source(stepname.Owner(t.To)) == nil {
 		return ""
 	}
 	source := graph.Source(stepname.Owner(t.To))
-	was, is := blueprint.ReadingOf(p.Before, stepname.Owner(t.From)), blueprint.ReadingOf(p.Now, source.Name)
+	was, is := p.Before.ReadingOf(stepname.Owner(t.From)), p.Now.ReadingOf(source.Name)
 
 	var inRows []reading.Difference
 	var unread []string
-	for _, d := range rowDifferences(was, is, blueprint.LackingOf(p.Before)[t.From]) {
+	for _, d := range rowDifferences(was, is, p.Before.Lacking()[t.From]) {
 		switch {
 		case !readsPath(p.Now, source, d.Path):
 			unread = dag.AppendNew(unread, d.String())
@@ -158,7 +158,7 @@ func staleSymbol(owner string, key []byte, d reading.Difference) error {
 // StoredKeysFitTheSchema makes the restore check the keys of a step that is keyed by an enum of a
 // stream, if the schema has changed that enum. One value would otherwise have two keys.
 func (OnStep) StoredKeysFitTheSchema(p diff.Pair, t *decision.Transition) string {
-	graph := blueprint.GraphOf(p.Now)
+	graph := p.Now.Graph()
 	if graph == nil || graph.Operator(t.To) == nil {
 		return ""
 	}
@@ -166,7 +166,7 @@ func (OnStep) StoredKeysFitTheSchema(p diff.Pair, t *decision.Transition) string
 	var changed []reading.Difference
 	for i := range graph.Sources {
 		s := &graph.Sources[i]
-		was, is := blueprint.ReadingOf(p.Before, s.Name).Row, blueprint.ReadingOf(p.Now, s.Name).Row
+		was, is := p.Before.ReadingOf(s.Name).Row, p.Now.ReadingOf(s.Name).Row
 		if s.Rows != nil || reading.FollowsRegistry(was, is) {
 			continue
 		}
@@ -227,8 +227,8 @@ func readsPath(b *blueprint.Blueprint, source *dag.SourceNode, path []string) bo
 		}
 		return slices.ContainsFunc(p.Paths(), func(read []string) bool { return slices.Contains(read, path[0]) })
 	}
-	return slices.ContainsFunc(blueprint.GraphOf(b).Operators, func(o dag.OperatorNode) bool {
-		return blueprint.Reaches(b, source.Name, o.Inputs()) && slices.ContainsFunc(o.Programs(), reads)
+	return slices.ContainsFunc(b.Graph().Operators, func(o dag.OperatorNode) bool {
+		return b.Reaches(source.Name, o.Inputs()) && slices.ContainsFunc(o.Programs(), reads)
 	})
 }
 

@@ -47,7 +47,7 @@ func (r OnInputs) WindowGainsNoRunningInput(p diff.Pair, _ *decision.Transition)
 
 // feeders returns the nearest sources and operators upstream of o that are keys of known.
 func feeders(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint, known map[string]string) []string {
-	names := blueprint.Skipping(b, o.From,
+	names := b.Skipping(o.From,
 		func(upstream *blueprint.OperatorBlueprint) bool { return known[upstream.Name] == "" })
 	return slices.DeleteFunc(names, func(name string) bool { return known[name] == "" })
 }

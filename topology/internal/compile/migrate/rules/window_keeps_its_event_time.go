@@ -44,7 +44,7 @@ func (OnInputs) WindowKeepsItsEventTime(p diff.Pair, t *decision.Transition) str
 // each.
 func eventTimeOf(b *blueprint.Blueprint, operator string) string {
 	var changes []string
-	blueprint.Skipping(b, []string{operator}, func(o *blueprint.OperatorBlueprint) bool {
+	b.Skipping([]string{operator}, func(o *blueprint.OperatorBlueprint) bool {
 		if o.Retimes != "" {
 			changes = append(changes, o.Retimes)
 		}

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/stepname"
-	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
@@ -69,7 +68,7 @@ func KeepStars(p *physical.Plan, list decision.List) {
 	for i := range list {
 		if t := &list[i]; action.Has[action.KeepStar](t.Actions) {
 			// A star has several steps. It is added once, for the one that the shortcut names.
-			s := p.KeyRules().Graph.Shortcuts.Continuing(t.To, blueprint.StarOf(t.Checkpoint.Plan, t.From))
+			s := p.KeyRules().Graph.Shortcuts.Continuing(t.To, t.Checkpoint.Plan.StarOf(t.From))
 			if s != nil && s.Operator == t.To {
 				kept = append(kept, s)
 			}
@@ -93,7 +92,7 @@ func startsEmpty(list decision.List, l *star.Layout) bool {
 		// A step may get such records if the checkpoint has any in-flight records, and the stored step
 		// was not part of a star. A step that a backfill computes again gets none, because the scan
 		// replaces them. For every other step, ComputedAs returns NotRecomputable.
-		getsRecords := stored.InFlight && t.ComputedAs() == action.NotRecomputable && blueprint.StarOf(stored, t.From) == nil
+		getsRecords := stored.InFlight && t.ComputedAs() == action.NotRecomputable && stored.StarOf(t.From) == nil
 		return t.Continues() || getsRecords
 	})
 }

@@ -50,7 +50,7 @@ type Result struct {
 // Compare tells what becomes of the state of p.Was. A difference is a refusal unless this package
 // converts the state for it, or the verb accepts it.
 func Compare(p diff.Pair) *Result {
-	r, was, is := blueprint.VerbsOf(p.Now), p.Was, p.Is
+	r, was, is := p.Now.Verbs(), p.Was, p.Is
 	converts := !slices.Contains(p.Before.Unconverted, was.Name)
 
 	stored, err := blueprint.StateOf(r, was)

@@ -116,7 +116,7 @@ func ignoresClock(p diff.Pair) bool {
 		o = owner
 	}
 
-	state, _ := blueprint.StateOf(blueprint.VerbsOf(p.Now), o) // Compare reports the error
+	state, _ := blueprint.StateOf(p.Now.Verbs(), o) // Compare reports the error
 	timeless, ok := state.(interface{ IgnoresClock() bool })
 	return ok && timeless.IgnoresClock()
 }
@@ -131,7 +131,7 @@ func readsWaitingRecords(p diff.Pair) bool {
 	if !inspect.DescribesInput(p.Was) || inspect.DescribesInput(p.Is) || p.QueuesOnlyBacklog() {
 		return true
 	}
-	o := blueprint.GraphOf(p.Now).Operator(p.Is.Name)
+	o := p.Now.Graph().Operator(p.Is.Name)
 	if o == nil || len(p.Was.Step.Inputs) != 1 {
 		return false
 	}
@@ -144,9 +144,9 @@ func readsWaitingRecords(p diff.Pair) bool {
 // time. A source does not jump if its clock can continue from the Kafka timestamps that it has
 // reached; inspect.ContinuesFromKafkaTime has the conditions.
 func continuesClocks(before, now *blueprint.Blueprint, operator string) bool {
-	g := blueprint.GraphOf(now)
+	g := now.Graph()
 	return g != nil && !slices.ContainsFunc(inspect.SourcesOf(now, operator), func(name string) bool {
-		had, _ := blueprint.HadEventTime(before, name)
+		had, _ := before.HadEventTime(name)
 		s := g.Source(name)
 		// A source jumps if it gains event time and cannot go on from its Kafka timestamps.
 		return s != nil && s.Time != nil && !had && !inspect.ContinuesFromKafkaTime(now, name)

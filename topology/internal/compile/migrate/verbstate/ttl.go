@@ -39,7 +39,7 @@ func (s *Result) restartTTL() bool {
 	// Look for a stored step, in this operator or upstream, in which records wait for the watermark
 	// and would bring their old times to the restarted TTL.
 	return !slices.ContainsFunc(s.Before.Operators, func(o blueprint.OperatorBlueprint) bool {
-		precedes := blueprint.Reaches(s.Before, stepname.Owner(o.Name), []string{s.Was.Name})
+		precedes := s.Before.Reaches(stepname.Owner(o.Name), []string{s.Was.Name})
 		return precedes && s.Sorts(s.Before, &o) && !survivesQueueOf(s.Pair, &o)
 	})
 }
@@ -56,13 +56,13 @@ func (s *Result) markFormerClock() {
 		inspect.TTLRestarter
 		RedatesWaitingRecords()
 	})
-	g := blueprint.GraphOf(s.Now)
+	g := s.Now.Graph()
 	if !isJoin || g == nil || !inspect.CanRestartTTL(s.Now, s.Was) {
 		return
 	}
 
 	jumps := func(name string) bool {
-		had, known := blueprint.HadEventTime(s.Before, name)
+		had, known := s.Before.HadEventTime(name)
 		source := g.Source(name)
 		// Extraction.Program reads the event time from the record. It is nil for Kafka timestamps.
 		dated := source != nil && source.Time.IsEventTime() && source.Extraction.Program != nil
@@ -82,7 +82,7 @@ func (s *Result) markFormerClock() {
 // its event time of last year, so a key that it creates in the step of p would expire at once. The
 // result is always false if o has a sorted copy, because records wait in that copy too.
 func survivesQueueOf(p diff.Pair, o *blueprint.OperatorBlueprint) bool {
-	state, _ := blueprint.StateOf(blueprint.VerbsOf(p.Now), o) // Compare reports the error
+	state, _ := blueprint.StateOf(p.Now.Verbs(), o) // Compare reports the error
 	// A join with a TTL gives its waiting records new times when that TTL restarts.
 	if _, redates := state.(interface{ RedatesWaitingRecords() }); redates && inspect.HasTTL(p.Now, o) {
 		return !o.Copied
@@ -98,7 +98,7 @@ func survivesQueueOf(p diff.Pair, o *blueprint.OperatorBlueprint) bool {
 // losesClock reports whether Kafka timestamps replace the event times of a source of the step.
 func losesClock(p diff.Pair) bool {
 	return slices.ContainsFunc(inspect.SourcesOf(p.Before, p.Was.Name), func(source string) bool {
-		had, _ := blueprint.HadEventTime(p.Before, source)
+		had, _ := p.Before.HadEventTime(source)
 		return had && diff.JumpsToKafkaTime(p.Before, p.Now, source)
 	})
 }
@@ -107,13 +107,13 @@ func losesClock(p diff.Pair) bool {
 // or from Kafka in both. For example, a join of one source of each kind may stop sorting its
 // records by time after an edit. If both sources keep their clocks, its stored times stay valid.
 func keepsClocks(p diff.Pair) bool {
-	g := blueprint.GraphOf(p.Now)
+	g := p.Now.Graph()
 	sources := slices.Concat(inspect.SourcesOf(p.Before, p.Was.Name), inspect.SourcesOf(p.Now, p.Is.Name))
 	return g != nil && !slices.ContainsFunc(sources, func(name string) bool {
-		had, known := blueprint.HadEventTime(p.Before, name)
+		had, known := p.Before.HadEventTime(name)
 		// A source is dated if it reads its times from a field. In the new plan, such a source has
 		// an Extraction.Program. A source that either plan does not describe counts as changed.
-		wasDated, s := had && !blueprint.SortsByKafkaTime(p.Before, name), g.Source(name)
+		wasDated, s := had && !p.Before.SortsByKafkaTime(name), g.Source(name)
 		return !known || s == nil || wasDated != (s.Extraction.Program != nil)
 	})
 }

@@ -44,7 +44,7 @@ func (r *planner) matchFields(w *action.WaitingRecords, to *decision.Transition,
 		return
 	}
 
-	were, are := blueprint.Accumulators(was), blueprint.Accumulators(is)
+	were, are := was.Accumulators(), is.Accumulators()
 	// sources has the index of the stored accumulator that each one continues. It is negative for a
 	// new accumulator.
 	sources := are.Match(were)
@@ -85,8 +85,8 @@ func (r *planner) matchFields(w *action.WaitingRecords, to *decision.Transition,
 func (r *planner) allowsSkipping(was, is *blueprint.OperatorBlueprint, sources []int) bool {
 	// If the edit renames the column p to price, was has sum(price) already. r.stored still has sum(p),
 	// which names the column that the waiting records have.
-	were := blueprint.Accumulators(r.stored.Operator(was.Name))
-	for i, field := range blueprint.Accumulators(is) {
+	were := r.stored.Operator(was.Name).Accumulators()
+	for i, field := range is.Accumulators() {
 		if sources[i] < 0 && r.mayFailIfEmpty(is.Name, field) {
 			return false
 		}
@@ -113,7 +113,7 @@ func (r *planner) mayFailIfEmpty(aggregate string, field accumulate.Field) bool 
 	}
 
 	for _, o := range r.graph.Operators {
-		if !blueprint.Reaches(r.now, aggregate, o.Inputs()) {
+		if !r.now.Reaches(aggregate, o.Inputs()) {
 			continue
 		}
 		for _, e := range o.Expressions {
@@ -147,7 +147,7 @@ func (r *planner) refillStage(t *decision.Transition) bool {
 	}
 
 	owners := r.pairOf(t).Owners()
-	input := blueprint.DescribeInput(r.now, r.graph.Operator(owners.Is.Name))
+	input := r.now.DescribeInput(r.graph.Operator(owners.Is.Name))
 	w.Moves = true // asks the restore for a new queue, because keepOnlyRecords drops the stored one
 	w.Columns, w.Obstacle = r.conversionOf(owners.Was, owners.Is, stored, input)
 	r.matchFields(w, t, stored, input)

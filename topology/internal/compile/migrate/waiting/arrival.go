@@ -34,11 +34,11 @@ import (
 // operator. The field Unread of the result also lists the columns that earlier edits have left null
 // or outdated.
 func backlogOf(b *blueprint.Blueprint, step string) (blueprint.Backlog, bool) {
-	backlog, found := blueprint.BacklogIn(b, step)
+	backlog, found := b.BacklogIn(step)
 	if !found && inspect.IsArrivalStage(b.Operator(step)) {
-		backlog, found = blueprint.BacklogIn(b, stepname.Owner(step))
+		backlog, found = b.BacklogIn(stepname.Owner(step))
 	}
-	backlog.Unread = slices.Concat(backlog.Unread, blueprint.LackingOf(b)[step])
+	backlog.Unread = slices.Concat(backlog.Unread, b.Lacking()[step])
 	return backlog, found
 }
 
@@ -63,8 +63,8 @@ func misfits(t *decision.Transition) bool { return len(t.Losses())+len(t.Nulls()
 // It returns nil if they fit as they are. If they cannot be converted, the result has an Obstacle.
 func (r *planner) leftovers(t *decision.Transition) *action.WaitingRecords {
 	p := r.pairOf(t)
-	stored := blueprint.Backlog{Values: p.Was.Step.Inputs[0], Unread: blueprint.LackingOf(r.before)[t.From]}
-	input := blueprint.DescribeInput(r.now, r.graph.Operator(stepname.Owner(t.To)))
+	stored := blueprint.Backlog{Values: p.Was.Step.Inputs[0], Unread: r.before.Lacking()[t.From]}
+	input := r.now.DescribeInput(r.graph.Operator(stepname.Owner(t.To)))
 
 	w := &action.WaitingRecords{Step: t.Source()}
 	w.Columns, w.Obstacle = r.conversionOf(p.Was, p.Is, stored, input)
@@ -92,7 +92,7 @@ func (r *planner) noteLacking(w *action.WaitingRecords, from, to *decision.Trans
 		columns = to.Inputs()[0]
 	}
 
-	earlier, read := blueprint.LackingOf(r.before)[from.From], inspect.ReadFromStored(r.now, is, verb.Left)
+	earlier, read := r.before.Lacking()[from.From], inspect.ReadFromStored(r.now, is, verb.Left)
 	owners := r.pairOf(to).Owners()
 	// Outdated columns are noted only for an operator over one stream (no table and no join) whose
 	// only stored records are those of a backlog.

@@ -34,7 +34,7 @@ func (r *planner) getsOtherClock(
 ) bool {
 	return slices.ContainsFunc(inspect.SourcesOf(r.before, was.Name), func(source string) bool {
 		return slices.Contains(stored.Dated, source) != slices.Contains(input.Dated, source) &&
-			blueprint.Reaches(r.now, source, o.Inputs()) && !r.continuesKafkaTime(source)
+			r.now.Reaches(source, o.Inputs()) && !r.continuesKafkaTime(source)
 	})
 }
 
@@ -55,7 +55,7 @@ func (r *planner) canCarry(was *blueprint.OperatorBlueprint, o *dag.OperatorNode
 
 	return !slices.ContainsFunc(r.graph.Operators, func(reader dag.OperatorNode) bool {
 		awaits := r.before.InFlight && reader.Keyed && reader.Name != o.Name
-		return (r.needsTimes(&reader) || awaits) && blueprint.Reaches(r.now, o.Name, []string{reader.Name})
+		return (r.needsTimes(&reader) || awaits) && r.now.Reaches(o.Name, []string{reader.Name})
 	})
 }
 
@@ -76,7 +76,7 @@ func (r *planner) guardNewReaders() {
 	}
 
 	for _, t := range r.list.Continuing() {
-		if !blueprint.Reaches(r.now, stepname.Owner(t.To), readers) || !r.mayHaveCarried(t.From) {
+		if !r.now.Reaches(stepname.Owner(t.To), readers) || !r.mayHaveCarried(t.From) {
 			continue
 		}
 		// Check the step's own queue (Source), and those that it takes over from removed stages.
@@ -95,7 +95,7 @@ func (r *planner) guardNewReaders() {
 func (r *planner) mayHaveCarried(step string) bool {
 	owner := stepname.Owner(step)
 	return slices.ContainsFunc(r.before.Operators, func(o blueprint.OperatorBlueprint) bool {
-		related := blueprint.Reaches(r.before, o.Name, []string{owner}) || blueprint.Reaches(r.before, owner, o.From)
+		related := r.before.Reaches(o.Name, []string{owner}) || r.before.Reaches(owner, o.From)
 		return related && !o.Step.Partial && inspect.CanRestartTTL(r.now, &o)
 	})
 }
@@ -119,7 +119,7 @@ func (r *planner) needsTimes(o *dag.OperatorNode) bool {
 // rows, which is unknown if one row has the old clock and the other the new one.
 func (r *planner) followsUnsortedJoin(o *dag.OperatorNode) bool {
 	return slices.ContainsFunc(r.graph.Operators, func(join dag.OperatorNode) bool {
-		return join.Compiled.Traits.Pace.Order == pace.Any && blueprint.Reaches(r.now, join.Name, o.Inputs())
+		return join.Compiled.Traits.Pace.Order == pace.Any && r.now.Reaches(join.Name, o.Inputs())
 	})
 }
 
@@ -128,7 +128,7 @@ func (r *planner) followsUnsortedJoin(o *dag.OperatorNode) bool {
 // the event times; see setup.AfterKafkaTime. Its waiting records thus have the same clock as its
 // new ones.
 func (r *planner) continuesKafkaTime(source string) bool {
-	had, known := blueprint.HadEventTime(r.before, source)
+	had, known := r.before.HadEventTime(source)
 	needs := func(t decision.Transition) bool {
 		return t.Continues() && slices.Contains(action.Get[action.ResumeClocks](t.Actions).FromKafkaTime, source)
 	}

@@ -152,7 +152,7 @@ func (r *planner) drainingRemedy(t *decision.Transition) string {
 
 	const until = " until the waiting records are out and committed"
 	switch {
-	case blueprint.SettingsOf(r.now).FollowRenames: // a SQL script
+	case r.now.Settings().FollowRenames: // a SQL script
 		return "first pause the producers, and run the old script with 'weir.time.follow' = 'clock'" + until
 	case !slices.ContainsFunc(r.before.Operators, keepsRecords):
 		return "first run the old pipeline with order: arrival on " + owner + until

@@ -128,7 +128,7 @@ func (r *planner) sortedRecords(
 
 	// Unread lists the columns that may be null in these records, because an earlier edit added them
 	// and nothing has read them since.
-	stored.Unread = blueprint.LackingOf(r.before)[order.Name]
+	stored.Unread = r.before.Lacking()[order.Name]
 	// Dated lists the sources whose times come from a field, which at first is assumed for all
 	// sources of a sorting stage. If the receiver still gets event times, or gets Kafka timestamps
 	// in both pipelines, its clock does not change. Equal lists in stored and input tell that to

@@ -90,7 +90,7 @@ func (r *planner) resendRows(owner *decision.Transition) bool {
 		return false
 	}
 	sinks := slices.DeleteFunc(slices.Clone(r.graph.Sinks), func(k dag.SinkNode) bool {
-		return !blueprint.Reaches(r.now, is.Name, k.From)
+		return !r.now.Reaches(is.Name, k.From)
 	})
 	if slices.ContainsFunc(sinks, func(k dag.SinkNode) bool { return !r.keepsKeys(&k, owner.From) }) {
 		return false
@@ -128,7 +128,7 @@ func warnOfUnsentRows(owner *decision.Transition, sinks []dag.SinkNode, obstacle
 func (r *planner) onlyMapsFollow(operator string) bool {
 	return !slices.ContainsFunc(r.now.Operators, func(o blueprint.OperatorBlueprint) bool {
 		keepsRows := o.Step.Kind == steps.Map && !o.Step.Keys[verb.Left].Given()
-		return !keepsRows && blueprint.Reaches(r.now, operator, o.From)
+		return !keepsRows && r.now.Reaches(operator, o.From)
 	})
 }
 

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/stepname"
-	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
@@ -123,6 +122,6 @@ func (r *planner) continuesDelivery(step string, k *dag.SinkNode) bool {
 // forwardTo empties the stage, and makes the restore write its records to a topic. Upserts is true
 // if the stored SQL script has declared a primary key for that topic.
 func (r *planner) forwardTo(t *decision.Transition, topic string) {
-	t.StartEmpty(&action.Forward{Step: t.From, Topic: topic, Upserts: blueprint.DeclaresUpserts(r.before, topic)})
+	t.StartEmpty(&action.Forward{Step: t.From, Topic: topic, Upserts: r.before.DeclaresUpserts(topic)})
 	t.Report(verb.Migrated, "any waiting records are written first, as the old pipeline has made them")
 }

@@ -48,7 +48,7 @@ type planner struct {
 // guardNewReaders must follow convertQueues, because it also guards the queues that convertQueues
 // has handed from a removed stage to another step.
 func Plan(c *decision.Comparison) {
-	r := planner{before: c.Before, now: c.Now, graph: blueprint.GraphOf(c.Now), list: c.List, stored: c.Stored}
+	r := planner{before: c.Before, now: c.Now, graph: c.Now.Graph(), list: c.List, stored: c.Stored}
 	if r.graph != nil {
 		r.bypasses = r.findBypasses()
 		r.convertQueues()
@@ -112,7 +112,7 @@ func (r *planner) convertQueues() {
 // queuesBacklog reports whether a stored step can queue a backlog for a TTL. Its queue may be
 // empty.
 func (r *planner) queuesBacklog(step string) bool {
-	_, found := blueprint.BacklogIn(r.before, step)
+	_, found := r.before.BacklogIn(step)
 	return found
 }
 
@@ -152,7 +152,7 @@ func (r *planner) planOrderStage(t *decision.Transition) {
 func (r *planner) planRecords(from, to *decision.Transition) *action.WaitingRecords {
 	was, is := r.before.Operator(from.From), r.now.Operator(to.To)
 	o := r.graph.Operator(stepname.Owner(to.To))
-	input := blueprint.DescribeInput(r.now, o)
+	input := r.now.DescribeInput(o)
 	stored, isBacklog := backlogOf(r.before, from.From)
 	if !isBacklog {
 		stored = r.sortedRecords(was, is, input)
@@ -235,7 +235,7 @@ func (r *planner) usesTimes(o *dag.OperatorNode) bool {
 // one. Closes is true for an operator in which the watermark alone causes results, such as a window.
 func (r *planner) hasOrderedReader(operator string) bool {
 	return slices.ContainsFunc(r.graph.Operators, func(o dag.OperatorNode) bool {
-		return (waitsForWatermark(&o) || o.Closes()) && blueprint.Reaches(r.now, operator, o.Inputs())
+		return (waitsForWatermark(&o) || o.Closes()) && r.now.Reaches(operator, o.Inputs())
 	})
 }
 

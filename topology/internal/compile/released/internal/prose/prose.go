@@ -35,14 +35,14 @@ func WithSteps(before, now *blueprint.Blueprint) (_, _ *blueprint.Blueprint) {
 	if !slices.ContainsFunc(before.Operators, lacksStep) && !slices.ContainsFunc(now.Operators, lacksStep) {
 		return before, now
 	}
-	verbs := cmp.Or(blueprint.VerbsOf(now), blueprint.VerbsOf(before))
+	verbs := cmp.Or(now.Verbs(), before.Verbs())
 	return convert(before, verbs), convert(now, verbs)
 }
 
 // convert returns a copy of b whose steps are all parsed from prose. The keys need a second pass,
 // because ownKey reads the steps upstream.
 func convert(b *blueprint.Blueprint, verbs *dag.Registry) *blueprint.Blueprint {
-	converted := blueprint.Clone(b)
+	converted := b.Clone()
 	for i := range converted.Operators {
 		o := &converted.Operators[i]
 		o.Step = stepOf(o, verbs)

@@ -44,12 +44,12 @@ func (c *Conversion) convertInput(o *blueprint.OperatorBlueprint, rows packed.Fo
 		o.StateArgs[dag.InputArg] = rows.To.String()
 	}
 
-	state, _ := blueprint.StateOf(blueprint.VerbsOf(c.now), o) // the comparison reports the error
+	state, _ := blueprint.StateOf(c.now.Verbs(), o) // the comparison reports the error
 	switch r, reshapes := state.(keyed.Reshaper); {
 	// Reshaped returns the new description of the state, or nil if the state does not convert its
 	// own entries for this change.
 	case described && reshapes && r.Reshaped(rows.Inputs()) != nil:
-		blueprint.SetState(o, r.Reshaped(rows.Inputs()))
+		o.SetState(r.Reshaped(rows.Inputs()))
 		c.reshape(o.Name, r, rows)
 	case described || sorts:
 		c.rewrite(o.Name, func(stored keyed.Entries) keyed.Entries {
@@ -66,7 +66,7 @@ func (c *Conversion) convertStage(step string, rows packed.FormerRows) {
 	}
 
 	state.Values = rows.To
-	blueprint.SetState(o, state)
+	o.SetState(state)
 	c.describeInput(o, verb.Left, rows)
 	c.reshape(step, state, rows)
 }
@@ -136,7 +136,7 @@ func keyReads(o *blueprint.OperatorBlueprint, column string) bool {
 // noteLacking records that the converted rows of a step have null in a column.
 func (c *Conversion) noteLacking(step, column string) {
 	lacking := blueprint.Lacking{}
-	maps.Copy(lacking, blueprint.LackingOf(c.plan))
+	maps.Copy(lacking, c.plan.Lacking())
 	lacking[step] = append(slices.Clip(lacking[step]), column)
-	blueprint.SetLacking(c.plan, lacking)
+	c.plan.SetLacking(lacking)
 }

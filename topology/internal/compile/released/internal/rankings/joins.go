@@ -42,7 +42,7 @@ func (c *Conversion) convertJoin(o *blueprint.OperatorBlueprint, right packed.Fo
 	}
 
 	o.StateArgs[dag.SecondInputArg] = right.To.String()
-	blueprint.SetState(o, state.Reshaped(right.Inputs()))
+	o.SetState(state.Reshaped(right.Inputs()))
 	c.describeInput(o, verb.Right, right)
 	c.reshape(o.Name, state, right)
 

@@ -34,7 +34,7 @@ func (c *Conversion) rename(names map[string]string) {
 		return cmp.Or(names[owner], owner) + step[len(owner):]
 	}
 
-	blueprint.RenameSteps(c.plan, renamed)
+	c.plan.RenameSteps(renamed)
 	c.sources, c.inputs = blueprint.WithKeys(c.sources, renamed), blueprint.WithKeys(c.inputs, renamed)
 	for stored, step := range c.receivers {
 		c.receivers[stored] = renamed(step)

@@ -29,7 +29,7 @@ import (
 // put the top that gives a table its join key; see joins.go.
 func (c *Conversion) convertReaders(stream string, rows packed.FormerRows) {
 	for _, o := range readersOf(c.plan, stream) {
-		if sides := blueprint.Sides(o); sides[verb.Right] != nil {
+		if sides := o.Sides(); sides[verb.Right] != nil {
 			if !slices.Contains(sides[verb.Left], stream) {
 				c.convertJoin(o, rows)
 			}
@@ -41,7 +41,7 @@ func (c *Conversion) convertReaders(stream string, rows packed.FormerRows) {
 		// A filter and the call of a function pass the rows on. The operator of the same name in
 		// the new graph tells whether o keeps the fields of its input, and which it adds.
 		var successor *dag.OperatorNode
-		if g := blueprint.GraphOf(c.now); g != nil {
+		if g := c.now.Graph(); g != nil {
 			successor = g.Operator(o.Name)
 		}
 		switch {
@@ -190,7 +190,7 @@ func (c *Conversion) adoptKeys(rankings []string) {
 func unfiltered(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) (inputs []string) {
 	filters := func(o *blueprint.OperatorBlueprint) bool { return strings.HasPrefix(o.Does, "filter ") }
 	for _, name := range o.From {
-		inputs = append(inputs, blueprint.Skipping(b, []string{name}, filters)...)
+		inputs = append(inputs, b.Skipping([]string{name}, filters)...)
 	}
 	return inputs
 }

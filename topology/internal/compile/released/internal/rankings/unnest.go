@@ -80,12 +80,12 @@ func (c *Conversion) convertUnnest(o *blueprint.OperatorBlueprint) {
 func (c *Conversion) readsTable(o *blueprint.OperatorBlueprint) bool {
 	// Prefer the new graph. A stored plan does not record the option "table: false", which turns a
 	// table into a stream, so the search below could be wrong.
-	if g := blueprint.GraphOf(c.now); g != nil && g.Operator(o.Name) != nil {
+	if g := c.now.Graph(); g != nil && g.Operator(o.Name) != nil {
 		return g.Operator(o.Name).In.Table
 	}
 
 	// The new graph lacks o. Look upstream, past stateless operators, for a stage Rows.
 	stores := func(name string) bool { return c.plan.Operator(name+stepname.Rows) != nil }
 	passes := func(o *blueprint.OperatorBlueprint) bool { return !o.HasState() && !stores(o.Name) }
-	return slices.ContainsFunc(blueprint.Skipping(c.plan, o.From, passes), stores)
+	return slices.ContainsFunc(c.plan.Skipping(o.From, passes), stores)
 }
