@@ -27,10 +27,7 @@ const RepairRecordVersion = 2
 const SelectiveRecordVersion = 3
 
 // recoveryRecordVersion lets a rebuild reload tables, count late records, and follow a lost
-// checkpoint.
-//
-// No document has version 4. An instance reports one of these numbers in its status, to tell which
-// requests it can carry out, and 4 is taken there by repair.SharedLookupVersion.
+// checkpoint. No document has version 4.
 const recoveryRecordVersion = 5
 
 // repairRecord is a document with several versions.

@@ -48,9 +48,8 @@ const (
 	hasSide
 	hasStamp
 	hasWritten
-	// isDated is record.Record.Dated, which lets a lookup trust the Kafka timestamp. A peer of an
-	// older release would refuse the flag, so a link sends it only after a call of Link.SendDated.
-	// A checkpoint file never has it.
+	// isDated is record.Record.Dated, which lets a lookup trust the Kafka timestamp. A checkpoint
+	// file never has it.
 	isDated
 )
 

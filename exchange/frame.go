@@ -27,8 +27,7 @@ const (
 	frameCredit
 	// frameAlive is a heartbeat. Its channel number is 0.
 	frameAlive
-	// frameWatermark is sent only if the plan has watermarks. An older binary that does not know
-	// this kind cannot build such a plan, so it never receives one.
+	// frameWatermark is sent only if the plan has watermarks.
 	frameWatermark
 )
 

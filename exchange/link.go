@@ -22,14 +22,6 @@ type Link struct {
 	stats  LinkStats
 	// heard is true once any data has arrived from the peer.
 	heard atomic.Bool
-	// leads is true if watermarks are sent with record.Watermark.Leads, through which subtasks tell
-	// each other how far their sources have read.
-	leads bool
-	// internal is true if records are sent with their internal headers.
-	internal bool
-	// omit has the record flags (see batch.go) that are not sent, because the peer may not know
-	// them.
-	omit byte
 }
 
 // LinkStats count what went over a link. Any goroutine may read them.
@@ -42,20 +34,8 @@ type LinkStats struct {
 // Link connects the mesh to a peer. The other end of conn must be a link of that peer's mesh, for
 // the same plan and attempt. The preceding handshake ensures that. There is one link for each peer.
 func (m *Mesh) Link(peer int, conn net.Conn) *Link {
-	return &Link{mesh: m, outbox: m.outboxes[peer], conn: conn, omit: isDated}
+	return &Link{mesh: m, outbox: m.outboxes[peer], conn: conn}
 }
-
-// SendLeads makes the link send record.Watermark.Leads, which an older peer would refuse. It must
-// be called before Run.
-func (l *Link) SendLeads() { l.leads = true }
-
-// SendInternalHeaders makes the link send the headers that one step adds for a later one (see
-// record.InternalPrefix). An older peer would write them to topics. It must be called before Run.
-func (l *Link) SendInternalHeaders() { l.internal = true }
-
-// SendDated makes the link send the flag record.Record.Dated, which tells that a record's Kafka
-// timestamp can be trusted. An older peer would refuse the flag. It must be called before Run.
-func (l *Link) SendDated() { l.omit &^= isDated }
 
 // Stats returns the counts of the link.
 func (l *Link) Stats() *LinkStats { return &l.stats }

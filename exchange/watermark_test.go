@@ -73,7 +73,7 @@ func TestAWatermarkNeedsNoCredit(t *testing.T) {
 	}
 }
 
-func TestLeadsAreSentOnlyToAPeerThatReadsThem(t *testing.T) {
+func TestALinkCarriesTheLeadsOfAWatermark(t *testing.T) {
 	leads := record.Leads{
 		{Watermark: -1, Slowest: record.EndOfTime, Furthest: record.NoTime}, {Watermark: 4, Slowest: 5, Furthest: 6},
 	}
@@ -83,10 +83,7 @@ func TestLeadsAreSentOnlyToAPeerThatReadsThem(t *testing.T) {
 			Forward: func(int) bool { return false }, Wake: func(int) {},
 		})
 		w := linkWriter{link: mesh.Link(0, nil)}
-		if want != nil {
-			w.link.SendLeads()
-		}
-		mesh.Channel(0, 0, 1).SendWatermark(record.Watermark{Time: 3, Leads: &leads})
+		mesh.Channel(0, 0, 1).SendWatermark(record.Watermark{Time: 3, Leads: want})
 		if err := w.send(mesh.halves[1]); err != nil {
 			t.Fatal(err)
 		}

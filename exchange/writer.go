@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/base/sleep"
-	"github.com/weirstream/weir/record"
 )
 
 // All channels to another instance share one connection, the link. This file is the goroutine that
@@ -126,10 +125,6 @@ func (w *linkWriter) send(h *half) error {
 			func(to []byte) []byte { return appendBarrier(to, p.barrier) })
 	}
 	if p.hasWatermark {
-		// Leads tells how far the sources have read. Not every link carries it; see Link.leads.
-		if !w.link.leads {
-			p.watermark.Leads = nil
-		}
 		w.buf = appendFrame(w.buf, frameWatermark, h.number, maxWatermark,
 			func(to []byte) []byte { return appendWatermark(to, p.watermark) })
 	}
@@ -144,19 +139,12 @@ func (w *linkWriter) send(h *half) error {
 
 // records writes a frame of records.
 func (w *linkWriter) records(h *half, p piece) error {
-	// An older peer would write Weir's internal headers to topics, so remove them.
-	if p.headers > 0 && !w.link.internal {
-		p.records = record.WithPublicHeaders(p.records)
-		// Recompute the header count and the size. The records have not grown, so cut keeps them
-		// all.
-		_, p.headers, p.size = cut(p.records)
-	}
 	if err := checkSize(p.records, p.size); err != nil {
 		return err
 	}
 	at := len(w.buf) + frameHeader
 	w.buf = appendFrame(w.buf, frameBatch, h.number, p.size, func(to []byte) []byte {
-		return appendBatch(to, p.records, p.headers, w.link.omit)
+		return appendBatch(to, p.records, p.headers, 0)
 	})
 	h.credit.Add(-int64(weightOf(len(w.buf)-at, len(p.records), p.headers)))
 	w.link.stats.BatchesOut.Add(1)

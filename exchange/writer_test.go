@@ -7,32 +7,13 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-func TestInternalHeadersAreSentOnlyToAPeerThatHidesThem(t *testing.T) {
-	headers := []record.Header{
+func TestALinkCarriesInternalHeadersAndTheMarkOfADatedRecord(t *testing.T) {
+	sent := record.Record{Dated: true, Headers: []record.Header{
 		{Key: []byte("own"), Value: []byte("1")}, {Key: []byte("k"), Value: []byte(record.InternalPrefix + "secret")},
-	}
-	for _, want := range [][]record.Header{headers, headers[:1]} {
-		frames := sentOver(t, record.Record{Headers: headers}, func(l *Link) {
-			if len(want) == len(headers) {
-				l.SendInternalHeaders()
-			}
-		})
-		var got []record.Header
+	}}
+	read := func(frames []byte) (got record.Record) {
 		err := ReadRecords(frames, func(_ uint32, b *record.Batch) error {
-			got = b.Records[0].Headers
-			return nil
-		})
-		if err != nil || !reflect.DeepEqual(got, want) {
-			t.Errorf("received %q, %v, want %q", got, err, want)
-		}
-	}
-}
-
-func TestTheMarkOfADatedRecordReachesOnlyAPeerThatKnowsIt(t *testing.T) {
-	dated := record.Record{Dated: true}
-	isRead := func(frames []byte) (got bool) {
-		err := ReadRecords(frames, func(_ uint32, b *record.Batch) error {
-			got = b.Records[0].Dated
+			got = b.Records[0]
 			return nil
 		})
 		if err != nil {
@@ -41,31 +22,23 @@ func TestTheMarkOfADatedRecordReachesOnlyAPeerThatKnowsIt(t *testing.T) {
 		return got
 	}
 
-	for _, knows := range []bool{true, false} {
-		frames := sentOver(t, dated, func(l *Link) {
-			if knows {
-				l.SendDated()
-			}
-		})
-		if got := isRead(frames); got != knows {
-			t.Errorf("a peer that knows the mark (%v) receives %v", knows, got)
-		}
+	if got := read(sentOver(t, sent)); !got.Dated || !reflect.DeepEqual(got.Headers, sent.Headers) {
+		t.Errorf("received %+v, want %+v", got, sent)
 	}
-	file, err := AppendRecords(nil, 0, []record.Record{dated})
-	if err != nil || isRead(file) {
+	file, err := AppendRecords(nil, 0, []record.Record{{Dated: true}})
+	if err != nil || read(file).Dated {
 		t.Errorf("an in-flight file has the mark, or the error %v", err)
 	}
 }
 
 // sentOver returns the frames in which a link sends r.
-func sentOver(t *testing.T, r record.Record, configure func(*Link)) []byte {
+func sentOver(t *testing.T, r record.Record) []byte {
 	t.Helper()
 	mesh := NewMesh(MeshOptions{
 		Edges: 1, Subtasks: 2, Peers: 1, Peer: func(subtask int) int { return subtask - 1 },
 		Forward: func(int) bool { return false }, Wake: func(int) {},
 	})
 	w := linkWriter{link: mesh.Link(0, nil)}
-	configure(w.link)
 	mesh.halves[1].credit.Store(1)
 	mesh.Channel(0, 0, 1).Send(Message{Batch: batchOf(r)})
 	if err := w.send(mesh.halves[1]); err != nil {

@@ -11,7 +11,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/weirstream/weir/internal/base/sleep"
-	"github.com/weirstream/weir/internal/remote/peer"
 )
 
 const (
@@ -143,18 +142,15 @@ func (n *Node) dismiss(id raft.ServerID) error {
 	return n.reconfigure(func(e electorate) ([]change, error) { return e.dismiss(id), nil })
 }
 
-// maintainMembers removes the servers that have not answered for Options.LostAfter, and applies
-// electorate.secondUpgraded, whenever this server leads. It returns when ctx ends.
-func (n *Node) maintainMembers(ctx context.Context) {
+// removeSilent removes the servers that have not answered for Options.LostAfter, whenever this
+// server leads. It returns when ctx ends.
+func (n *Node) removeSilent(ctx context.Context) {
 	for sleep.For(ctx, n.opts.LostAfter/20) == nil {
 		if n.raft.State() != raft.Leader {
 			continue
 		}
 		if err := n.reconfigure(func(e electorate) ([]change, error) { return e.expired(), nil }); err != nil {
 			n.log.Info("cannot remove a silent instance from the cluster yet", "error", err)
-		}
-		if err := n.reconfigure(func(e electorate) ([]change, error) { return e.secondUpgraded(), nil }); err != nil {
-			n.log.Info("cannot give a second upgraded instance a vote yet", "error", err)
 		}
 	}
 }
@@ -182,9 +178,9 @@ func (n *Node) reportSilent(ctx context.Context) {
 	}
 }
 
-// silenceFor returns the report that a message to a peer carries, or nil.
-func (n *Node) silenceFor(to peer.Hello) silence {
-	if !n.opts.ephemeral() || to.Level < peer.LevelSilence || n.raft.State() != raft.Leader {
+// silenceReport returns the report that a message to a peer carries, or nil.
+func (n *Node) silenceReport() silence {
+	if !n.opts.ephemeral() || n.raft.State() != raft.Leader {
 		return nil
 	}
 	return n.contact.report(n.otherServers())

@@ -58,6 +58,5 @@
 //     its members, and a roster has all listings. The group's leader, which Kafka chooses, need not
 //     be Raft's.
 //   - A hello is the first message on the peer port, and names the instance, its process and its
-//     address. Its level, such as peer.LevelSilence, tells which optional additions to the protocol
-//     the instance understands. Package peer defines both.
+//     address. Package peer defines it.
 package raftcoord

@@ -18,7 +18,7 @@ func (n *Node) runEphemeral(ctx context.Context, lead func(context.Context) erro
 	quit := n.joinGroup(ctx)
 	defer quit()
 	stopWatching := n.watchLeader(ctx)
-	err := n.takePart(ctx, lead, n.discover, n.maintainMembers, n.reportSilent)
+	err := n.takePart(ctx, lead, n.discover, n.removeSilent, n.reportSilent)
 	discard := errors.Is(err, ErrRejoin)
 	if err == nil {
 		n.announceStop(ctx, func() { discard = n.departAtEnd(context.WithoutCancel(ctx)) })

@@ -1,9 +1,7 @@
 package raftcoord
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -18,7 +16,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/weirstream/weir/internal/broker/rendezvous"
-	"github.com/weirstream/weir/internal/remote/peer"
 	"github.com/weirstream/weir/tests/ports"
 	"github.com/weirstream/weir/tests/virtual"
 )
@@ -607,22 +604,6 @@ func TestANewLeaderRepeatsAReportUntilItIsDisproved(t *testing.T) {
 		time.Sleep(reportValidity)
 		if got := contact.report(servers); len(got) > 0 {
 			t.Errorf("an old report is repeated: %v", got)
-		}
-	})
-}
-
-// Earlier releases refuse a message with a field that they do not know.
-func TestAnEarlierReleaseGetsNoReport(t *testing.T) {
-	virtual.Test(t, func(t *testing.T) {
-		p := newPods(t, 1, time.Hour)
-		_, in := p.leader()
-		for level, want := range map[int]bool{peer.LevelRevisions: false, peer.LevelSilence: true} {
-			s := in.silenceFor(peer.Hello{Level: level})
-			for _, message := range []any{question{Silent: s}, reply{Silent: s}} {
-				if data, err := json.Marshal(message); err != nil || bytes.Contains(data, []byte("silent")) != want {
-					t.Errorf("level %d gets %s, %v", level, data, err)
-				}
-			}
 		}
 	})
 }

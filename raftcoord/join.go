@@ -13,7 +13,7 @@ import (
 )
 
 // question is a discovery or join request. An instance sends it to its peers until it is in a
-// cluster, and to the leader while it is a non-voter.
+// cluster, and to the leader while it is a non-voter. A peer refuses a field that it does not know.
 type question struct {
 	Server  string `json:"server"`
 	Address string `json:"address"`
@@ -30,14 +30,12 @@ type question struct {
 	Form bool `json:"form"`
 	// Leave asks the leader to remove the asker. Only ephemeral instances send it.
 	Leave bool `json:"leave,omitempty"`
-	// Stopping announces that the asker stops gracefully. It is sent only to a peer whose protocol
-	// level is at least peer.LevelStopping.
+	// Stopping announces that the asker stops gracefully.
 	Stopping bool `json:"stopping,omitempty"`
-	// Reform tells the receiver to give up Cluster for the one that the asker is about to form. It is
-	// sent only to a peer with at least peer.LevelReform.
+	// Reform tells the receiver to give up Cluster for the one that the asker is about to form.
 	Reform bool `json:"reform,omitempty"`
 	// Silent tells for how long each unresponsive server has not answered the leader. Only the
-	// leader of an ephemeral cluster sends it, and only to a peer with at least peer.LevelSilence.
+	// leader of an ephemeral cluster sends it.
 	Silent silence `json:"silent,omitzero"`
 }
 
@@ -76,9 +74,7 @@ func (n *Node) ask(ctx context.Context, hostPort string, q question) (reply, err
 		return reply{}, err
 	}
 	n.stream.meet(conn.Peer())
-	// A peer refuses unknown fields, so these are sent only if its level has them.
-	q.Reform = q.Reform && conn.Peer().Level >= peer.LevelReform
-	q.Silent, q.Stopping = n.silenceFor(conn.Peer()), q.Stopping && conn.Peer().Level >= peer.LevelStopping
+	q.Silent = n.silenceReport()
 	if err := writeMessage(conn, q); err != nil {
 		return reply{}, fmt.Errorf("peer %s: %w", hostPort, err)
 	}
@@ -119,7 +115,7 @@ func (n *Node) answer(conn *peer.Conn) {
 		n.stops.note(raft.ServerID(q.Server), conn.Peer())
 	}
 	r := n.replyTo(q)
-	r.Silent = n.silenceFor(conn.Peer())
+	r.Silent = n.silenceReport()
 	if err := writeMessage(conn, r); err != nil {
 		n.log.Debug("cannot respond to a peer's request", "from", conn.Peer().Instance, "error", err)
 	}
@@ -186,10 +182,9 @@ func (n *Node) reconfigure(decide func(electorate) ([]change, error)) error {
 		return ErrNotLeader
 	}
 	servers := n.servers()
-	machines, levels := n.stream.hellos.ofMembers(servers, n.opts.Peer)
 	changes, err := decide(electorate{
 		servers: servers, leader: n.self().server(), maxVoters: n.opts.MaxVoters,
-		lost: n.contact.lostFor, lostAfter: n.opts.LostAfter, machines: machines, levels: levels,
+		lost: n.contact.lostFor, lostAfter: n.opts.LostAfter, machines: n.stream.machines.ofMembers(servers, n.opts.Peer),
 	})
 	if err != nil {
 		return err

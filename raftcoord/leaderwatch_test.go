@@ -62,7 +62,7 @@ func TestAVoterThatAloneMissesTheLeaderStartsNoElection(t *testing.T) {
 	})
 }
 
-// The earlier release has the default timeouts.
+// During a roll that raises the timeouts, some instances have the defaults.
 func TestAPatientLeaderKeepsImpatientFollowers(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		p := newPods(t, 1, time.Hour, func(o *Options) {

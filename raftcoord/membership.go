@@ -47,8 +47,6 @@ type electorate struct {
 	lostAfter time.Duration
 	// machines has the machine of each instance that has named one.
 	machines map[string]string
-	// levels has the protocol level of each other instance, or 0 if that is not known.
-	levels map[string]int
 }
 
 // errAnswers means that an applicant cannot yet replace the earlier server of its instance, because

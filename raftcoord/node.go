@@ -168,8 +168,8 @@ func (n *Node) config(server raft.ServerID, logger hclog.Logger) *raft.Config {
 	c.HeartbeatTimeout, c.ElectionTimeout, c.LeaderLeaseTimeout = n.opts.Heartbeat, n.opts.Election, n.opts.Lease
 	// An idle leader repeats its commit index at this interval. Neither a commit nor an election waits for that.
 	c.CommitTimeout = max(c.CommitTimeout, min(n.opts.Heartbeat/2, maxCommitTimeout))
-	// Raft's heartbeats come too seldom for a follower with the default timeouts, as during a roll from
-	// a release that has those. The repeated commit index then serves as the heartbeat.
+	// Raft's heartbeats come too seldom for a follower with the default timeouts, as during a roll that
+	// changes them. The repeated commit index then serves as the heartbeat.
 	if n.opts.Heartbeat > n.opts.pace() {
 		c.CommitTimeout = n.opts.pace() / 4
 	}

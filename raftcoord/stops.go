@@ -78,7 +78,7 @@ func (p *plannedStops) meet(hello peer.Hello) (replaced string) {
 // still hold connections to the old process. meet marks those as obsolete, so that a write to them
 // fails with net.ErrClosed, which causes no warning.
 func (s *stream) meet(hello peer.Hello) {
-	s.hellos.hear(hello)
+	s.machines.hear(hello)
 	replaced := s.stops.meet(hello)
 	if replaced == "" {
 		return

@@ -44,7 +44,7 @@ type stream struct {
 	// stops has the graceful shutdowns that peers have announced. It gets the hello of each
 	// connection, which shows when a new process has replaced a stopped one; see stream.meet.
 	stops    *plannedStops
-	hellos   helloBook
+	machines machineBook
 	incoming chan net.Conn
 	closed   chan struct{}
 	once     sync.Once

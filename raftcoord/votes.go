@@ -2,6 +2,7 @@ package raftcoord
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"sync"
 
@@ -59,27 +60,6 @@ func (e electorate) spread(promote change) []change {
 	return []change{promote, {demote, crowded, ""}}
 }
 
-// secondUpgraded returns the changes that give a vote to a non-voter with peer.LevelReform, if the
-// leader is the only voter with that level. An earlier release hands the leadership only to a voter.
-// If it were elected after a crash of this leader and found none, it would try to run the job, and
-// exit because it cannot read the checkpoint.
-func (e electorate) secondUpgraded() []change {
-	upgraded := func(id raft.ServerID) bool { return e.levels[instanceOf(id)] >= peer.LevelReform && e.lost(id) == 0 }
-	earlier := func(id raft.ServerID) bool {
-		level := e.levels[instanceOf(id)]
-		return level > 0 && level < peer.LevelReform
-	}
-	if others := e.otherVoters(); slices.ContainsFunc(others, upgraded) || !slices.ContainsFunc(others, earlier) {
-		return nil
-	}
-	for _, s := range e.servers {
-		if s.Suffrage != raft.Voter && upgraded(s.ID) {
-			return e.enfranchise(instanceOf(s.ID))
-		}
-	}
-	return nil
-}
-
 // sharingMachine returns a function that tells how many of the servers are on the machine of a given
 // one. That is 0 if its machine is not known.
 func (e electorate) sharingMachine(servers []raft.ServerID) func(raft.ServerID) int {
@@ -106,33 +86,31 @@ func (e electorate) otherVoters() []raft.ServerID {
 	return slices.DeleteFunc(e.voterIDs(), func(id raft.ServerID) bool { return id == e.leader })
 }
 
-// helloBook has the last hello of each instance. The zero value is ready, and any goroutine may use it.
-type helloBook struct {
+// machineBook has the machine from the last hello of each instance. The zero value is ready, and any
+// goroutine may use it.
+type machineBook struct {
 	mu sync.Mutex
-	of map[string]peer.Hello
+	of map[string]string
 }
 
-func (b *helloBook) hear(hello peer.Hello) {
+func (b *machineBook) hear(hello peer.Hello) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.of == nil || len(b.of) > 2*maxMembers { // only a leader prunes it
-		b.of = map[string]peer.Hello{}
+		b.of = map[string]string{}
 	}
-	b.of[hello.Instance] = hello
+	b.of[hello.Instance] = hello.Machine
 }
 
-// ofMembers returns the machines and the protocol levels of the servers, one of which has the port
-// own. It forgets all others.
-func (b *helloBook) ofMembers(servers []raft.Server, own *peer.Node) (map[string]string, map[string]int) {
+// ofMembers returns the machines of the servers, one of which has the port own. It forgets all others.
+func (b *machineBook) ofMembers(servers []raft.Server, own *peer.Node) map[string]string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	members, machines, levels := map[string]peer.Hello{}, map[string]string{}, map[string]int{}
+	machines := map[string]string{}
 	for _, s := range servers {
-		instance := instanceOf(s.ID)
-		hello := b.of[instance]
-		members[instance], machines[instance], levels[instance] = hello, hello.Machine, hello.Level
+		machines[instanceOf(s.ID)] = b.of[instanceOf(s.ID)]
 	}
 	machines[own.Instance()] = own.Machine()
-	b.of = members
-	return machines, levels
+	b.of = maps.Clone(machines)
+	return machines
 }

@@ -9,8 +9,6 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
-
-	"github.com/weirstream/weir/internal/remote/peer"
 )
 
 // drawElectorate returns five voters and some non-voters, which all answer, on a few machines.
@@ -142,7 +140,7 @@ func TestASilentServerTakesNoVote(t *testing.T) {
 	}
 }
 
-// The voters of an earlier release name no machine, and may be on any.
+// The voters that name no machine may be on any.
 func TestVotersOnUnknownMachinesAreNotCrowded(t *testing.T) {
 	for seed := range uint64(500) {
 		e := drawElectorate(rand.New(rand.NewPCG(seed, 0)))
@@ -154,27 +152,6 @@ func TestVotersOnUnknownMachinesAreNotCrowded(t *testing.T) {
 		e.machines = actual
 		if after := e.mostOnOneMachine(); after > before {
 			t.Fatalf("seed %d: one machine has %d votes instead of %d", seed, after, before)
-		}
-	}
-}
-
-func TestAnUpgradedLeaderIsNotTheOnlyUpgradedVoter(t *testing.T) {
-	for seed := range uint64(200) {
-		r := rand.New(rand.NewPCG(seed, 0))
-		e := drawElectorate(r)
-		e.levels = map[string]int{}
-		upgraded := func(s raft.Server) bool { return s.ID != e.leader && e.levels[instanceOf(s.ID)] == peer.LevelReform }
-		for _, s := range e.servers {
-			e.levels[instanceOf(s.ID)] = peer.LevelStopping
-			if r.IntN(4) == 0 {
-				e.levels[instanceOf(s.ID)] = peer.LevelReform
-			}
-		}
-
-		e.moveVotes(t, e.secondUpgraded())
-		votes := slices.ContainsFunc(e.servers, func(s raft.Server) bool { return upgraded(s) && s.Suffrage == raft.Voter })
-		if votes != slices.ContainsFunc(e.servers, upgraded) || e.secondUpgraded() != nil {
-			t.Fatalf("seed %d: with the levels %v, the servers are %v", seed, e.levels, e.servers)
 		}
 	}
 }

@@ -14,8 +14,6 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/sidecar"
-	"github.com/weirstream/weir/sidecar/internal/state/ops"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/tests/kafkatest"
@@ -179,10 +177,6 @@ func TestASavepointHoldsInFlightRecords(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
 		b.crashInFlight()
-		if _, err := ops.CreateAlignedSavepoint(t.Context(), b.settings, "for-an-older-release", nil); !errors.Is(err,
-			sidecar.ErrInFlight) {
-			t.Errorf("an aligned savepoint of a checkpoint with records in flight: %v", err)
-		}
 		saved := b.savepoint("backlog")
 		if len(saved.InFlight) == 0 {
 			t.Fatal("the savepoint has no in-flight records")

@@ -41,9 +41,6 @@ var (
 	ErrAgainst = ops.ErrAgainst
 	// ErrReservedName means that the name of a savepoint has the form of a scheduled one.
 	ErrReservedName = ops.ErrReservedName
-	// ErrInFlight means that a checkpoint has in-flight records, and that its savepoint is meant for
-	// a release of Weir that cannot restore them.
-	ErrInFlight = ops.ErrInFlight
 )
 
 // CreateSavepoint makes a savepoint of the last committed checkpoint. It does not disturb a running

@@ -16,7 +16,6 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/storeio"
 	"github.com/weirstream/weir/sidecar/internal/monitor/load"
 	"github.com/weirstream/weir/sidecar/internal/monitor/trend"
-	"github.com/weirstream/weir/sidecar/internal/state/repair"
 	"github.com/weirstream/weir/txsink"
 )
 
@@ -55,7 +54,7 @@ func (j *Job) Own() jobstatus.Status {
 		Revision: j.revision, Started: j.started,
 		Warnings: append(j.graphWarnings.SchemaProblems(), j.graphWarnings.InSeconds()...),
 		Graph:    load.Describe(j.settings.Graph), SavepointVersion: checkpoint.InFlightSavepointVersion,
-		RepairVersion: repair.AllowanceVersion,
+		RepairVersion: jobstatus.RepairVersion,
 	}
 	if j.settings.ExactlyOnce() {
 		s.TransactionTimeoutSeconds = j.settings.Timeouts.Transaction.Seconds()

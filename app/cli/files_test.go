@@ -40,7 +40,7 @@ func TestStatusFindsTheJob(t *testing.T) {
 	asked := 0
 	job := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		asked++
-		_, _ = w.Write([]byte(`{"schema_version":1,"job":"page-views"}`))
+		_, _ = w.Write([]byte(`{"schema_version":1,"repair_version":5,"job":"page-views"}`))
 	}))
 	defer job.Close()
 	address := strings.TrimPrefix(job.URL, "http://")

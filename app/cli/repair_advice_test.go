@@ -1,17 +1,11 @@
 package cli
 
 import (
-	"encoding/json"
 	"fmt"
-	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-
-	"github.com/weirstream/weir/admin"
-	"github.com/weirstream/weir/checkpoint"
 )
 
 // The tests in this file follow the advice of a refusal, and check the rows. The lives of
@@ -36,11 +30,7 @@ func TestAnUnchangedQueryMayShareALookupWithACorrectedOne(t *testing.T) {
 			r.setItem(1, 11, "1")
 			r.want("1=10 2=10 3=10 4=10", "1=1000 2=1000 3=1000")
 
-			answer := "--accept=timing" // only the lookup by the key has a step that an earlier release cannot keep
-			if name == "by the primary key" {
-				answer = "first deploy this release"
-			}
-			r.refuses([]string{"rebuild", file, "--since=2024-03-03", "--address", r.asEarlierRelease()}, answer)
+			r.refuses([]string{"rebuild", file, "--since=2024-03-03"}, "--accept=timing")
 			r.repair("rebuild", file, "--since=2024-03-03", "--accept=timing")
 			r.want("1=10 2=10 3=10 4=10", "1=1000 2=1000 3=11")
 
@@ -54,22 +44,6 @@ func TestAnUnchangedQueryMayShareALookupWithACorrectedOne(t *testing.T) {
 			r.want("1=10 2=10 3=10 4=10 5=7 6=8 7=11", "1=1000 2=1000 3=11 4=11 5=15")
 		})
 	}
-}
-
-// asEarlierRelease returns an address at which the job has the status of a release that cannot keep a
-// shared lookup.
-func (r *marketRig) asEarlierRelease() string {
-	s, err := admin.Fetch(r.t.Context(), http.DefaultClient, "http://"+r.listen)
-	if err != nil {
-		r.t.Fatal(err)
-	}
-	s.RepairVersion = checkpoint.SelectiveRecordVersion
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set("Content-Type", "application/json")
-		_ = json.NewEncoder(w).Encode(s) // the command reports a broken response
-	}))
-	r.t.Cleanup(server.Close)
-	return server.Listener.Addr().String()
 }
 
 func TestARefusalSaysThatItCouldNotCheckASafeWay(t *testing.T) {

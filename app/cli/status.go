@@ -11,7 +11,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/app/cli/render"
 	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/internal/report/jobstatus"
@@ -104,7 +103,7 @@ func (o *statusOptions) follow(ctx context.Context, client *http.Client, v *stat
 		case <-ctx.Done():
 			return nil
 		}
-		s, err := admin.Fetch(ctx, client, o.target.URL())
+		s, err := o.target.status(ctx, client)
 		if ctx.Err() != nil {
 			return nil
 		}

@@ -17,7 +17,7 @@ import (
 func aStatus() jobstatus.Status {
 	now := time.Date(2026, 1, 31, 12, 0, 0, 0, time.UTC)
 	return jobstatus.Status{
-		SchemaVersion: jobstatus.SchemaVersion, Time: now,
+		SchemaVersion: jobstatus.SchemaVersion, RepairVersion: jobstatus.RepairVersion, Time: now,
 		Identity: jobstatus.Identity{Job: "page-views", Instance: "weir-0", Version: "v0.1.0", Guarantee: "exactly_once"},
 		State:    jobstatus.Running, Attempt: 2, Started: now.Add(-90 * time.Minute), TransactionTimeoutSeconds: 300,
 		Checkpoints: jobstatus.Checkpoints{
@@ -89,7 +89,7 @@ func TestStatusForAPerson(t *testing.T) {
 		"views in 2 1,500 2.0 KiB 7",
 		"OUTPUT TOPIC RECORDS BYTES",
 		"counts out 700 1.0 MiB",
-		"per_page 21 0 B 0 B 0 B ? -",
+		"per_page 21 0 B 0 B 0 B 0 B -",
 		"per_page 2 1 1.0 KiB 1.0 KiB subtask 0 to 0, 1.0 KiB",
 	} {
 		if !strings.Contains(squeezed(got), "\n"+want+"\n") && !strings.HasPrefix(squeezed(got), want+"\n") {
@@ -167,7 +167,8 @@ func TestStatusTellsOfInputThatLeavesKafka(t *testing.T) {
 }
 
 func TestStatusOfAJobThatStarts(t *testing.T) {
-	s := jobstatus.Status{SchemaVersion: jobstatus.SchemaVersion, State: jobstatus.Starting, Reason: "waiting for brokers"}
+	s := jobstatus.Status{State: jobstatus.Starting, Reason: "waiting for brokers"}
+	s.SchemaVersion, s.RepairVersion = jobstatus.SchemaVersion, jobstatus.RepairVersion
 	status, got, errOut := weir(t, "status", "--address", answering(t, s))
 	if status != exitFine || !strings.Contains(got, "(waiting for brokers)") ||
 		!strings.Contains(got, "the last one is not known yet") {

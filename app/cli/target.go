@@ -14,7 +14,9 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/remote/peer"
 	"github.com/weirstream/weir/internal/report/jobstatus"
+	"github.com/weirstream/weir/sidecar/upgrade"
 )
 
 // This file finds the address, the token and the TLS settings with which a command calls the HTTP
@@ -145,8 +147,18 @@ func configuredTarget(job string, h config.HTTP) (t *target, err error) {
 	return t, err
 }
 
-// status fetches the status of the instance. It fails if another job than t.job runs there.
+// status is identify for a command that works with the instance. It fails with an
+// *upgrade.RefusedError if the release of the instance is too old for that.
 func (t *target) status(ctx context.Context, client *http.Client) (jobstatus.Status, error) {
+	s, err := t.identify(ctx, client)
+	if err == nil && s.RepairVersion < jobstatus.RepairVersion {
+		err = &upgrade.RefusedError{Reason: peer.TooOld(s.Instance) + "; until then, use the weir that runs the job"}
+	}
+	return s, err
+}
+
+// identify fetches the status of the instance. It fails if another job than t.job runs there.
+func (t *target) identify(ctx context.Context, client *http.Client) (jobstatus.Status, error) {
 	s, err := admin.Fetch(ctx, client, t.URL())
 	if err == nil && t.job != "" && s.Job != t.job {
 		err = fmt.Errorf("job %s answers at %s, and not %s: name the right instance with --address, "+

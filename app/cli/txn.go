@@ -255,7 +255,7 @@ func (t *txnCommand) answers(ctx context.Context) string {
 	}
 	at.Network = t.conf.Network
 	at.Token = "" // the status needs none
-	s, err := at.status(ctx, at.Client(answerTimeout))
+	s, err := at.identify(ctx, at.Client(answerTimeout))
 	if err != nil {
 		return ""
 	}

@@ -6,8 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
@@ -18,7 +16,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar/upgrade"
 	"github.com/weirstream/weir/tests/ports"
 )
@@ -230,21 +227,35 @@ func TestUpgradeAndRollbackOfTheBinary(t *testing.T) {
 	r.wantRepeated(50)
 }
 
-func TestRollbackToTheFirstReleaseAndWithoutInput(t *testing.T) {
+// 1.0.0-rc.1 reports the repair version 4, and 1.0.0-rc.2 reports 5.
+func TestCommandsRefuseAJobBeforeTheLastRelease(t *testing.T) {
+	r := newRollRig(t)
+	file := r.pipeline("same.yaml")
+	r.restart("v2", file, 1)
+	s := aStatus()
+	s.Job, s.RepairVersion = r.job, 4
+	old := strings.TrimPrefix(answering(t, s), "http://")
+	advice := []string{`instance "weir-0" runs`, "stop all instances", "roll to 1.0.0-rc.2 first"}
+	for _, command := range []string{"upgrade", "rollback", "rebuild"} {
+		r.says("v2", []string{command, file, "--address", r.listen + "," + old}, exitDecide, advice...)
+	}
+	for _, command := range []string{"status", "stop"} {
+		r.says("v2", []string{command, file, "--address", old}, exitDecide, advice...)
+	}
+	r.says("v2", []string{"txn", "abort", file, "--http-listen", old}, exitDecide, "instance weir-0 answers")
+
+	s.RepairVersion = 5
+	r.says("v2", []string{"status", file, "--address", answering(t, s)}, exitFine)
+}
+
+// An upgrade that does not name the former revision can only be undone by hand.
+func TestAManualRollbackAndOneWithoutInput(t *testing.T) {
 	r := newRollRig(t)
 	file := r.pipeline("same.yaml")
 	r.restart("v2", file, 100)
-	firstRelease := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		s := jobstatus.Status{
-			SchemaVersion: jobstatus.SchemaVersion, Identity: jobstatus.Identity{Job: r.job, Version: "v1"},
-			State: jobstatus.Running,
-		}
-		if err := json.NewEncoder(w).Encode(s); err != nil {
-			t.Error(err)
-		}
-	}))
-	defer firstRelease.Close()
-	r.says("v2", []string{"upgrade", file, "--address", firstRelease.URL, "--timeout=1ms"}, exitFailed,
+	s := aStatus()
+	s.Job = r.job
+	r.says("v2", []string{"upgrade", file, "--address", answering(t, s), "--timeout=1ms"}, exitFailed,
 		"from the earlier release")
 	r.restart("v2", file, 40)
 	r.crash()

@@ -123,8 +123,7 @@ paths:
                 description: >-
                   Server-sent events, whose data x-events describes. Collect reset and changes, and
                   apply them at checkpoint. Discard them if the connection ends first. The event refused
-                  replaces the status 503, unless the request has the header Weir-Failover with the value 1,
-                  a Content-Type, or the User-Agent of Go.
+                  replaces the status 503, unless the request has the header Weir-Failover with the value 1.
               x-events:
                 reset: {$ref: "#/components/schemas/Reset"}
                 changes: {$ref: "#/components/schemas/Changes"}

@@ -20,8 +20,8 @@ import (
 
 // Message is one control message. Exactly one field is set, or none in a heartbeat.
 //
-// Instances of different releases meet during a roll. A peer.Level constant names an addition to
-// the protocol, which is used only with an instance that has announced that level.
+// Instances of different releases meet during a roll. A new kind of message needs a level in package
+// peer, and goes only to an instance that has announced that level.
 type Message struct {
 	// The coordinator sends Deploy, Begin, Resume, Trigger, Committed, End and View.
 	Deploy    *Deploy    `json:"deploy,omitempty"`
@@ -30,22 +30,19 @@ type Message struct {
 	Trigger   *Trigger   `json:"trigger,omitempty"`
 	Committed *Committed `json:"committed,omitempty"`
 	End       *End       `json:"end,omitempty"`
-	// Flush occurs only in a bounded run. It needs no peer.Level: a release that does not know
-	// Flush cannot have the same revision as a bounded run, and so never takes part in one.
+	// Flush occurs only in a bounded run.
 	Flush *Flush `json:"flush,omitempty"`
-	// The worker sends Ready, Report, Failed and Leave.
-	Ready  *Ready  `json:"ready,omitempty"`
-	Report *Report `json:"report,omitempty"`
-	Failed *Failed `json:"failed,omitempty"`
-	Leave  *Leave  `json:"leave,omitempty"`
-	// The worker sends Ended and Services only to a coordinator with peer.LevelHandover.
+	// The worker sends Ready, Report, Failed, Leave, Ended and Services.
+	Ready    *Ready    `json:"ready,omitempty"`
+	Report   *Report   `json:"report,omitempty"`
+	Failed   *Failed   `json:"failed,omitempty"`
+	Leave    *Leave    `json:"leave,omitempty"`
 	Ended    *Ended    `json:"ended,omitempty"`
 	Services *Services `json:"services,omitempty"`
-	// The coordinator sends Preload and the worker Preloaded, if both have peer.LevelPreload.
+	// The coordinator sends Preload and the worker Preloaded.
 	Preload   *Preload   `json:"preload,omitempty"`
 	Preloaded *Preloaded `json:"preloaded,omitempty"`
-	// The coordinator sends Idleness after a final checkpoint, also only if both have
-	// peer.LevelPreload.
+	// The coordinator sends Idleness after a final checkpoint.
 	Idleness *Idleness `json:"idleness,omitempty"`
 	// View is a status as JSON, which is opaque to this package. A worker sends its own status, and
 	// the coordinator that of the job.
@@ -90,11 +87,9 @@ type Deploy struct {
 	// nil, they all start at the highest watermark of the restored checkpoint. An empty map does
 	// not mean that, so it must not be omitted from the JSON.
 	StartingWatermarks map[string]int64 `json:"starting_watermarks,omitzero"`
-	// Idleness tells how long each partition had been quiet at the restored checkpoint. An instance
-	// that does not know this field counts from zero.
+	// Idleness tells how long each partition had been quiet at the restored checkpoint.
 	Idleness []task.Idleness `json:"idleness,omitempty"`
-	// Cutoffs tells where the input of each operator with windows is incomplete. An instance that
-	// does not know this field writes all windows.
+	// Cutoffs tells where the input of each operator with windows is incomplete.
 	Cutoffs cutoff.ByOperator `json:"cutoffs,omitempty"`
 	// Backfill describes the stored rows that go to new or changed readers. The digest in Plan
 	// covers it, so a worker that ignores it refuses to run.
@@ -118,7 +113,7 @@ type Deploy struct {
 	// topology.Plan.OutputsInherited.
 	Inherited bool `json:"inherited,omitempty"`
 	// InheritedBy names those topics. If it is nil, Inherited and Savepoint each count for all
-	// topics, as they always do for an instance that does not know this field.
+	// topics.
 	InheritedBy *inherited.Marks `json:"inherited_by,omitempty"`
 	// Merges allows the worker to merge several changes of a row into one; see
 	// topology.Plan.Unmerged. After a Fault with Merged, the coordinator repeats the attempt with
@@ -138,8 +133,7 @@ type Deploy struct {
 	// Alignment is the coordinator's setting. Subtasks with different settings could deadlock.
 	Alignment task.Alignment `json:"alignment"`
 	// ReportIdle asks the subtasks to report when they are idle. While all are idle, the
-	// coordinator can skip checkpoints. An instance that does not know this field never reports
-	// that, so no checkpoint is skipped then.
+	// coordinator can skip checkpoints.
 	ReportIdle bool `json:"report_idle,omitempty"`
 	// TailBytes is the size up to which a state store sends its changes to the coordinator instead
 	// of uploading them. The coordinator stores them together, in its journal. A coordinator
@@ -194,7 +188,7 @@ type Committed struct {
 	Checkpoint record.CheckpointID `json:"checkpoint"`
 	// Manifest is set if the message is only an announcement to all instances, which lets them
 	// serve views and queries of the state from this checkpoint. Attempt is then 0, so the subtasks
-	// do not get the message, and earlier releases ignore it.
+	// do not get the message.
 	Manifest string `json:"manifest,omitempty"`
 }
 
@@ -233,7 +227,7 @@ type Ended struct{}
 type Services struct {
 	Outages []Outage `json:"outages,omitempty"`
 	// Probes has more than Outages: it includes the probes that have succeeded, and those of
-	// brokers and destinations. An earlier release neither sends nor reads it.
+	// brokers and destinations.
 	Probes []Probe `json:"probes,omitempty"`
 }
 
@@ -277,7 +271,7 @@ type Report struct {
 	Redriven bool `json:",omitempty"`
 	// Losses has the skipped gaps and the new snapshots of this attempt, without their IDs and times.
 	// Totals counts what the subtask has dropped or set aside in it. Rates covers the records since
-	// its previous acknowledgement. An earlier release neither sends nor reads these three.
+	// its previous acknowledgement.
 	Losses []damage.Entry      `json:",omitempty"`
 	Totals totals.List         `json:",omitempty"`
 	Rates  []rates.Observation `json:",omitempty"`
@@ -300,7 +294,7 @@ type Fault struct {
 	// Instance is where the error occurred, and Text is its message.
 	Instance string `json:"instance"`
 	Text     string `json:"text"`
-	// Redacted is Text without the contents of records. An earlier release does not send it.
+	// Redacted is Text without the contents of records.
 	Redacted string `json:"redacted,omitempty"`
 	// Cause is the category of the error.
 	Cause string `json:"cause"`

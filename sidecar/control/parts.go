@@ -12,7 +12,7 @@ import (
 )
 
 // A Deploy that exceeds one frame is sent in parts: one message for each of its States, and then the
-// Deploy without them. Every smaller message is one frame, which earlier releases can read.
+// Deploy without them. Every smaller message is one frame.
 
 // maxFrames limits the total size of the parts of a Deploy, as a multiple of the limit of one
 // frame. That is 1.5 GiB, which suffices because a checkpoint's manifest has at most 1 GiB.

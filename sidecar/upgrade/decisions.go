@@ -49,35 +49,6 @@ func (r *Rebuild) adoptScope(plan *repair.Rebuild) {
 	}
 }
 
-// checkRelease refuses a request that the running job's release of Weir is too old for. That
-// release would consider the request damaged, or would stop when it reads it. If the job does not
-// answer, its release is unknown, and checkRelease returns nil.
-func (r *Rebuild) checkRelease(ctx context.Context, plan *repair.Rebuild) error {
-	needed := r.request.RecordVersion()
-	task, effect := "leave some rows unchanged", "would rewrite all of them"
-	if plan.KeepsSharedLookup {
-		needed = repair.SharedLookupVersion
-		task, effect = "keep a lookup that two queries share", "cannot do that"
-	}
-	if r.request.Late != nil {
-		needed = repair.AllowanceVersion
-		task, effect = "count late records", "cannot do that"
-	}
-	if len(r.reloads) > 0 {
-		needed = r.request.RecordVersion()
-		task, effect = "reload a table", "cannot do that"
-	}
-	// The request needs nothing beyond the first version of its format.
-	if needed < checkpoint.RepairRecordVersion {
-		return nil
-	}
-	if s, _ := r.job.status(ctx); s != nil && s.RepairVersion < needed {
-		return removableError{&RefusedError{"this rebuild must " + task + ", and the job runs a release of Weir that " +
-			effect + "; first deploy this release with the job's current pipeline"}}
-	}
-	return nil
-}
-
 // decideAgain plans the rebuild once more right before a replay, because Kafka goes on deleting
 // while the user reads the plan. A horizon may move. Any other change of a decision is refused.
 func (r *Rebuild) decideAgain(ctx context.Context, progress Progress) error {

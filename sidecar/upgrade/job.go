@@ -22,7 +22,8 @@ type Job struct {
 	// Settings have the pipeline that the job is to run.
 	Settings settings.Settings
 	Catalog  *checkpoint.Catalog
-	// Addresses fetch the job's status. Each call may reach another instance.
+	// Addresses fetch the job's status. Each call may reach another instance. It returns a
+	// *RefusedError if that one runs too old a release.
 	Addresses []func(context.Context) (jobstatus.Status, error)
 	// Instances is the number of instances after the roll. If it is 0, the number before the upgrade
 	// is used, or cluster.expect if that is lower.

@@ -137,6 +137,9 @@ type Rebuild struct {
 // risks. The job need not run. If the job is already carrying out this rebuild, the result is only
 // marked as Resumed. The result of a refused plan can have Remedies.
 func (j *Job) PlanRebuild(ctx context.Context, o RebuildOptions) (r *Rebuild, err error) {
+	if err := j.checkRelease(ctx); err != nil {
+		return nil, err
+	}
 	r = &Rebuild{Job: j.Settings.Job, job: j, options: o}
 	if r.Revision, err = revision.Of(&j.Settings); err != nil {
 		return nil, err
@@ -277,10 +280,7 @@ func (r *Rebuild) check(ctx context.Context, last *checkpoint.Manifest) (*repair
 	r.mustPause = r.request.Pause && canPause && !r.Unchanged
 	r.request.AtHandover = r.mustPause && r.instances >= rollingInstances
 	r.adoptScope(plan)
-	if o.Verify { // the job gets no request
-		return plan, nil
-	}
-	return plan, r.checkRelease(ctx, plan)
+	return plan, nil
 }
 
 // rollingInstances is the least number of instances at which, during a roll, one instance still has

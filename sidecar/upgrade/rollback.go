@@ -93,6 +93,9 @@ type Rollback struct {
 // works out which results would be written twice. o.Savepoint, unless it is empty, selects the
 // change to undo. The job need not run.
 func (j *Job) PlanRollback(ctx context.Context, o RollbackOptions) (r *Rollback, err error) {
+	if err := j.checkRelease(ctx); err != nil {
+		return nil, err
+	}
 	r = &Rollback{Job: j.Settings.Job, Stage: Planned, Calls: callsOf(j.Settings.Graph), job: j, options: o}
 	if r.upgrade, err = j.changeToUndo(ctx, o.Savepoint); err != nil {
 		return nil, err

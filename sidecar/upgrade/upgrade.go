@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
-	"github.com/weirstream/weir/internal/base/sleep"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/revision"
@@ -59,6 +58,9 @@ type Upgrade struct {
 // is that of the binary which the instances must have. If it is empty, an unchanged pipeline means
 // an upgrade to the version in the settings, and a changed one may have any version.
 func (j *Job) PlanUpgrade(ctx context.Context, version string) (u *Upgrade, err error) {
+	if err := j.checkRelease(ctx); err != nil {
+		return nil, err
+	}
 	u = &Upgrade{Job: j.Settings.Job, job: j}
 	if u.last, err = j.lastCommitted(ctx); err != nil {
 		return nil, err
@@ -133,16 +135,10 @@ func (u *Upgrade) startFrom(all []jobstatus.Member) {
 	if u.To.Version == "" {
 		u.To.Version = u.job.Settings.Version
 	}
-	switch i := slices.IndexFunc(all, func(m jobstatus.Member) bool { return m.Version != u.To.Version }); {
-	case i < 0:
-		u.Unchanged = true
-	// The first release of Weir reports no version. With an empty From, weir rollback sends no
-	// request, which that release would not know, and the user restores the savepoint (stage
-	// Manual).
-	case all[i].Version == "":
-		u.From = checkpoint.Release{}
-	default:
+	if i := slices.IndexFunc(all, func(m jobstatus.Member) bool { return m.Version != u.To.Version }); i >= 0 {
 		u.From.Version = all[i].Version
+	} else {
+		u.Unchanged = true
 	}
 }
 
@@ -235,7 +231,7 @@ func (u *Upgrade) record(ctx context.Context, progress ops.Progress) error {
 	}
 	now := time.Now().UTC()
 	name := savepointPrefix + ops.SavepointName(now) + "-" + strings.ToLower(rand.Text()[:4])
-	saved, err := u.createSavepoint(ctx, name, progress)
+	saved, err := ops.CreateSavepoint(ctx, j.Settings, name, progress)
 	if err != nil {
 		return fmt.Errorf("taking the savepoint: %w", err)
 	}
@@ -251,49 +247,11 @@ func (u *Upgrade) record(ctx context.Context, progress ops.Progress) error {
 	return err
 }
 
-// An older release cannot restore a savepoint with in-flight records. If the checkpoint has some,
-// createSavepoint waits at most alignedPause and tries the latest one, up to alignedTries times.
-const (
-	alignedTries = 10
-	alignedPause = 3 * time.Second
-)
-
-// restoresInFlight reports whether s proves that a release can restore a savepoint with in-flight
-// records. The status s comes from one instance, and a cluster may run several versions, so s
-// counts only if that instance has the version of the release.
-func restoresInFlight(release checkpoint.Release, s *jobstatus.Status) bool {
-	return s.SavepointVersion >= checkpoint.InFlightSavepointVersion && release.Revision != "" &&
-		s.Version == release.Version
-}
-
-// createSavepoint creates a savepoint that the release u.From can restore. Unless that release is
-// known to restore in-flight records, it tries several times for a checkpoint without any.
-func (u *Upgrade) createSavepoint(ctx context.Context, name string, progress ops.Progress) (*checkpoint.Saved, error) {
-	j := u.job
-	s, err := j.status(ctx)
-	if err != nil {
-		return nil, err
-	}
-	if restoresInFlight(u.From, s) {
-		return ops.CreateSavepoint(ctx, j.Settings, name, progress)
-	}
-	for try := 1; ; try++ {
-		saved, err := ops.CreateAlignedSavepoint(ctx, j.Settings, name, progress)
-		if !errors.Is(err, ops.ErrInFlight) || try == alignedTries {
-			return saved, err
-		}
-		if err := sleep.For(ctx, min(j.Settings.Checkpoint.Interval, alignedPause)); err != nil {
-			return nil, err
-		}
-	}
-}
-
 // stillFrom fails if the job no longer runs the revision u.From, because the savepoint may then
 // hold the state of the other revision.
 func (u *Upgrade) stillFrom(ctx context.Context) error {
 	all, err := u.job.running(ctx)
-	// If the former revision is unknown, there is nothing to compare.
-	if err == nil && u.From.Revision != "" && all[0].Revision != u.From.Revision {
+	if err == nil && all[0].Revision != u.From.Revision {
 		return fmt.Errorf("the job changed to revision %s meanwhile; run weir upgrade before the roll", all[0].Revision)
 	}
 	return err

@@ -31,7 +31,7 @@ func members(s *jobstatus.Status) []jobstatus.Member {
 }
 
 // status asks all addresses, and returns the answer about the newest attempt. It fails if no address
-// answers.
+// answers, or with the *RefusedError of an instance whose release is too old.
 func (j *Job) status(ctx context.Context) (*jobstatus.Status, error) {
 	if len(j.Addresses) == 0 {
 		return nil, errors.New("no address of the job is known")
@@ -44,6 +44,9 @@ func (j *Job) status(ctx context.Context) (*jobstatus.Status, error) {
 	asking.Wait()
 	var best *jobstatus.Status
 	for i := range answers {
+		if isRefusal(errs[i]) {
+			return nil, errs[i]
+		}
 		s := &answers[i]
 		if errs[i] == nil && (best == nil || knowsMore(s, best)) {
 			best = s
@@ -53,6 +56,16 @@ func (j *Job) status(ctx context.Context) (*jobstatus.Status, error) {
 		return nil, errors.Join(errs...)
 	}
 	return best, nil
+}
+
+func isRefusal(err error) bool { return errors.As(err, new(*RefusedError)) }
+
+// checkRelease refuses a job that runs too old a release of Weir. A job that does not answer passes.
+func (j *Job) checkRelease(ctx context.Context) error {
+	if _, err := j.status(ctx); isRefusal(err) {
+		return err
+	}
+	return nil
 }
 
 // knowsMore reports whether a is a more current picture of the job than b. The later attempt wins.
@@ -101,11 +114,8 @@ type goal struct {
 	instances int
 }
 
-// has reports whether the instance m runs g.release. The first published version of Weir reports no
-// version, so an instance that runs it never counts.
-func (g goal) has(m jobstatus.Member) bool {
-	return m.Version != "" && g.release.Matches(m.Revision, m.Version)
-}
+// has reports whether the instance m runs g.release.
+func (g goal) has(m jobstatus.Member) bool { return g.release.Matches(m.Revision, m.Version) }
 
 // missing describes how far the roll is. It returns "" if the roll is complete.
 func (g goal) missing(s *jobstatus.Status) string {
@@ -153,6 +163,9 @@ func (j *Job) await(
 	for last := "no status yet"; ; {
 		var missing string
 		s, err := j.status(ctx)
+		if isRefusal(err) {
+			return 0, fmt.Errorf("the roll cannot be watched any further: %w", err)
+		}
 		if err != nil {
 			missing, _, _ = strings.Cut(err.Error(), "\n")
 		} else {

@@ -36,7 +36,6 @@ func TestWhatARollStillLacks(t *testing.T) {
 		"1 of 2 instances have revision new; the job runs revision old; waiting for a": clusterOf(1, "a/old/v1", "b/new/v1"),
 		"2 of 3 instances have revision new; waiting for c": clusterOf(1, "a/new/v1",
 			"b/new/v2", "c/old/v1"),
-		"1 of 2 instances have revision new; waiting for b":                       clusterOf(1, "a/new/v2", "b/new/"),
 		"1 of 2 instances have revision new; waiting for the others to connect":   clusterOf(1, "a/new/v2"),
 		"2 of 2 instances have revision new; waiting for a checkpoint":            restored,
 		"2 of 2 instances have revision new; instance a is recovering":            recovering,

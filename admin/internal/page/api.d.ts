@@ -11,7 +11,7 @@ declare namespace Weir {
     attempt: number;
     attempt_reason?: string;
     started: string;
-    verdict?: Verdict;
+    verdict: Verdict;
     diagnosis: Diagnosis;
     graph?: Graph;
     loads?: Load[];

@@ -49,18 +49,13 @@ func storedRows(s jobstatus.Status) [][]string {
 	return rows
 }
 
-// stateRows lists the state of each step for the full status. A coordinator of an earlier release,
-// whose status has no Recent, does not report the stored size.
+// stateRows lists the state of each step for the full status.
 func stateRows(s jobstatus.Status) [][]string {
 	rows := [][]string{{"STATE OF", "CACHED ENTRIES", "MEMORY", "CHANGED", "NOT DURABLE", "STORED", "GROWTH"}}
 	for _, o := range stateTotals(s) {
-		stored := Size(o.StoredBytes)
-		if s.Recent == nil { // an earlier release
-			stored = "?"
-		}
 		rows = append(rows, []string{
 			o.Operator, humanize.Comma(o.Entries), Size(o.Bytes), Size(o.DirtyBytes), Size(o.FrozenBytes),
-			stored, growthText(o),
+			Size(o.StoredBytes), growthText(o),
 		})
 	}
 	return rows

@@ -77,9 +77,11 @@ func TestEveryOtherVerdictComesWithItsReason(t *testing.T) {
 		{warned, "why", func(s *jobstatus.Status) { s.Warnings = []string{"why"} }},
 		{warned, "why", func(s *jobstatus.Status) { s.Notices = []jobstatus.Notice{{Text: "why", Warning: true}} }},
 		{warned, "why", func(s *jobstatus.Status) { s.Members = []jobstatus.Member{{LeftOut: "why"}} }},
-		{warned, "why", func(s *jobstatus.Status) { s.Clocks = []jobstatus.SourceClock{{Advice: "why"}} }},
 		{warned, "why", func(s *jobstatus.Status) { s.SavepointSchedule = &jobstatus.SavepointSchedule{Error: "why"} }},
-		{warned, "2 rejected", func(s *jobstatus.Status) { s.Deliveries = []jobstatus.Delivery{{Rejected: 2}} }},
+		{warned, "2 rejected", func(s *jobstatus.Status) {
+			s.Deliveries = []jobstatus.Delivery{{Rejected: 2}}
+			s.Recent = &jobstatus.Recent{Records: s.RecordTotals()}
+		}},
 	} {
 		got := summaryOf(t, c.change)
 		if !strings.HasPrefix(got, "orders "+c.verdict+".\n") || !strings.Contains(got, c.reason) {

@@ -16,7 +16,7 @@ func TestTheStatusOfAScriptNamesViews(t *testing.T) {
 		Operators: []jobstatus.Operator{{Operator: step, Location: scriptnames.Location{View: "sums", Line: 3}}},
 		States:    []jobstatus.OperatorState{{Operator: step, StoredBytes: 10}, {Operator: step + ".rows", StoredBytes: 20}},
 	}
-	s.AddNotice(jobstatus.Notice{Node: step, Cause: "dead_letter", Count: 1}) // from an earlier release
+	s.AddNotice(jobstatus.Notice{Node: step, Cause: "dead_letter", Count: 1})
 	s.AddNotice(jobstatus.Notice{
 		Node: step, Cause: "dead_letter", Count: 1, Location: scriptnames.Location{View: "sums", Column: "n", Line: 4},
 	})

@@ -25,20 +25,12 @@ func FailsOver(r *http.Request) bool { return r.Header.Get(FailoverHeader) == "1
 // WantsStream reports whether a request accepts server-sent events.
 func WantsStream(r *http.Request) bool { return strings.Contains(r.Header.Get("Accept"), EventStream) }
 
-// mayBeEventSource reports whether r may come from a browser's EventSource: it asks for a stream,
-// and is from none of Weir's own clients. Those send FailoverHeader, except for the clients of
-// one earlier release (commit 28af074). That release's SDKs are recognized by their Content-Type,
-// and its Go client by Go's User-Agent. An EventSource sends neither.
-func mayBeEventSource(r *http.Request) bool {
-	ofRelease := r.Header.Get("Content-Type") != "" || strings.HasPrefix(r.UserAgent(), "Go-http-client/")
-	return WantsStream(r) && !FailsOver(r) && !ofRelease
-}
-
 // Refusal returns the status, media type and body of the response for an error. text is the error as
 // one line of JSON. An EventSource never connects again after a status other than 200. So instead of
 // a 503, which is temporary, it gets a 200 with a stream whose only event is the error.
+// Any request for a stream may come from an EventSource, unless it has FailoverHeader.
 func Refusal(r *http.Request, status int, text []byte) (sent int, mediaType string, body []byte) {
-	if status == http.StatusServiceUnavailable && mayBeEventSource(r) {
+	if status == http.StatusServiceUnavailable && WantsStream(r) && !FailsOver(r) {
 		return http.StatusOK, EventStream, fmt.Appendf(nil, Reconnect+"event: refused\ndata: %s\n\n", text)
 	}
 	return status, "application/json", append(text, '\n')

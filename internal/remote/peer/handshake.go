@@ -72,14 +72,16 @@ func (n *Node) reply(conn net.Conn, hello Hello, err error) error {
 }
 
 // judge returns an error if the peer's hello is unacceptable. decode has already checked its
-// version. The peer must belong to the same job and have another instance ID. With the same ID, it
-// is either this very process or a duplicate instance.
+// version. The peer must belong to the same job, and have at least minLevel and another instance
+// ID. With the same ID, it is either this very process or a duplicate instance.
 func (n *Node) judge(hello Hello, raw net.Conn) error {
 	switch {
 	case hello.Job != n.opts.Job:
 		return refuse(ReasonJob, "instance %q at %s belongs to job %q, instance %q at %s to job %q: "+
 			"an address is wrong in one of their lists of peers",
 			hello.Instance, hello.Address, hello.Job, n.opts.Instance, n.opts.Advertise, n.opts.Job)
+	case hello.Level < minLevel:
+		return refuse(ReasonVersion, "%s", TooOld(hello.Instance))
 	case hello.Instance != n.opts.Instance:
 		return nil
 	case hello.Process == n.process:

@@ -18,36 +18,18 @@ const Version uint16 = 6
 // and without it can run in one cluster. Each instance announces its highest level in Hello.Level. A
 // change that all workers of an attempt must agree on gets no level: it raises topology.PlanVersion.
 const (
-	// LevelHandover adds control.End.Drained, control.Ended and control.Services. Each connection
-	// uses them if both of its ends have the level.
-	LevelHandover = 2
-	// LevelRevisions adds the check whether an edited pipeline could take over from the running one
-	// (admin.Peers.Check). It also lets a cluster have more instances than subtasks, as spares.
-	LevelRevisions = 3
-	// LevelSilence adds the Raft leader's report of the servers that do not answer it to the messages
-	// of KindJoin. Each connection uses it if both of its ends have the level.
-	LevelSilence = 4
-	// LevelPreload adds control.Preload, control.Preloaded and control.Idleness. A coordinator plans
-	// to move subtasks between instances only while all connected instances have this level.
-	LevelPreload = 8
-	// LevelUnchanged lets a status leave out the parts that the previous one had. Each connection
-	// uses that if both of its ends have the level.
-	LevelUnchanged = 9
-	// LevelDated adds record.Record.Dated to the batches of KindExchange. Each connection uses that if
-	// both of its ends have the level.
-	LevelDated = 10
-	// LevelStopping adds the announcement of a graceful stop to the messages of KindJoin. Each
-	// connection uses it if both of its ends have the level.
-	LevelStopping = 11
-	// LevelBrief lets a coordinator send only a brief of the job's status, and the rest on request.
-	// Each connection uses that if both of its ends have the level.
-	LevelBrief = 12
-	// LevelReform adds the call to give up a cluster whose voters have ended to the messages of KindJoin.
-	// It came with the same release as LevelBrief.
-	LevelReform = LevelBrief
+	// minLevel is that of the oldest release from which a cluster can roll, which TooOld names. The
+	// handshake refuses a lower one, so no other code asks for the additions up to it.
+	minLevel = 12
 	// level is the highest level of this binary.
-	level = LevelBrief
+	level = minLevel
 )
+
+// TooOld explains how to upgrade a job in which the instance runs a release below minLevel.
+func TooOld(instance string) string {
+	return fmt.Sprintf("instance %q runs a release of Weir before 1.0.0-rc.2, which is too old for a rolling upgrade: "+
+		"stop all instances before you start the new binary, or roll to 1.0.0-rc.2 first", instance)
+}
 
 const (
 	magic = "weir"

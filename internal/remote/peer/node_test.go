@@ -318,6 +318,57 @@ func TestAPeerOfAnotherVersionIsTold(t *testing.T) {
 	}
 }
 
+// The levels are those that the releases announce.
+func TestOnlyTheLastReleaseMayJoin(t *testing.T) {
+	for release, level := range map[string]int{"0.1.0": 0, "0.7.0": 9, "1.0.0-rc.1": 11, "1.0.0-rc.2": 12} {
+		hello := Hello{Job: "job", Instance: "b", Address: "x:1", Process: "p", Kind: KindControl, Level: level}
+		for side, shake := range map[string]func(*testing.T, testNode, Hello) error{"calls": callAs, "answers": answerAs} {
+			t.Run(release+" "+side, func(t *testing.T) {
+				err := shake(t, start(t, "a", nil), hello)
+				if release == "1.0.0-rc.2" {
+					if err != nil {
+						t.Fatal(err)
+					}
+					return
+				}
+				wantRefusal(t, err, ReasonVersion)
+				for _, want := range []string{`instance "b" runs`, "stop all instances", "roll to 1.0.0-rc.2 first"} {
+					if !strings.Contains(fmt.Sprint(err), want) {
+						t.Errorf("error %v, want %q", err, want)
+					}
+				}
+			})
+		}
+	}
+}
+
+// callAs sends a hello to n, and returns the error that the caller reads.
+func callAs(t *testing.T, n testNode, hello Hello) error {
+	conn, err := net.Dial("tcp", n.Addr())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	frame, _ := encode(hello)
+	_, _ = conn.Write(frame) // readAnswer reports a broken connection
+	_, err = readAnswer(conn)
+	return err
+}
+
+// answerAs lets n call a peer that accepts it with a hello, and returns the error of n.
+func answerAs(t *testing.T, n testNode, hello Hello) error {
+	own, other := net.Pipe()
+	defer own.Close()
+	go func() {
+		frame, _ := encode(answer{Hello: &hello})
+		if _, err := readHello(other); err == nil {
+			_, _ = other.Write(frame) // introduce reports a broken connection
+		}
+	}()
+	_, err := n.introduce(t.Context(), own, n.hello(KindControl, 0))
+	return err
+}
+
 // TestAConnectionIsRefusedAfterItsHandshake counts and ends it, once, on the side that does not want it.
 func TestAConnectionIsRefusedAfterItsHandshake(t *testing.T) {
 	a, b := start(t, "a", nil), start(t, "b", nil)

@@ -18,8 +18,8 @@ const (
 	ReasonTLS Reason = "tls"
 	// ReasonHello means that the first message is not a Weir hello.
 	ReasonHello Reason = "hello"
-	// ReasonVersion means that the peer speaks another version of the protocol. ReasonJob means that
-	// it belongs to another job.
+	// ReasonVersion means that the peer speaks another version of the protocol, or too low a level of it.
+	// ReasonJob means that it belongs to another job.
 	ReasonVersion Reason = "version"
 	ReasonJob     Reason = "job"
 	// ReasonDuplicate means that the caller has the same instance ID as the accepting side.

@@ -66,8 +66,8 @@ func diagnose(s *Status) *Diagnosis {
 	return &Diagnosis{Level: Healthy, Text: "No bottleneck: records are flowing."}
 }
 
-// measuredSubtasks returns the number of subtasks that report their load. The subtasks on an
-// instance of an earlier release report none. The load of every node has the same number.
+// measuredSubtasks returns the number of subtasks that report their load. Those of an instance
+// whose first status is still due report none. The load of every node has the same number.
 func measuredSubtasks(s *Status) int {
 	if len(s.Loads) == 0 {
 		return 0

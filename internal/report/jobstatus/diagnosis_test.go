@@ -61,7 +61,7 @@ func TestDiagnosis(t *testing.T) {
 		{"flowing", nil, Healthy, "", "records are flowing"},
 		{"idle", changes{func(s *Status) { s.Loads = []Load{{Node: "in", Subtasks: 2}} }}, Healthy, "", "waiting for input"},
 		{
-			"a peer of an earlier release", changes{func(s *Status) { s.Loads[in].Subtasks = 1 }}, Healthy, "",
+			"a peer without a report", changes{func(s *Status) { s.Loads[in].Subtasks = 1 }}, Healthy, "",
 			"in the 1 of 2 subtasks",
 		},
 		{"a short wait", changes{func(s *Status) { s.Loads[score].ServiceWait = 0.3 }}, Healthy, "", "No bottleneck"},

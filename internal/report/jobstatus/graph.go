@@ -70,8 +70,7 @@ type GraphEdge struct {
 type Load struct {
 	// Node is the ID of the node.
 	Node string `json:"node"`
-	// Subtasks is the number of subtasks that were measured. An instance with an earlier release of
-	// Weir reports no measurements, so its subtasks are not counted.
+	// Subtasks is the number of subtasks that were measured.
 	Subtasks int `json:"subtasks"`
 	// RecordsIn and RecordsOut count since the start of the attempt. For a source both count the
 	// records read, and for a topic that is written the records that the brokers have acknowledged.

@@ -18,10 +18,8 @@ import (
 // no longer use it, as when its window has closed. The disorder of a source is the setting that
 // tells how far its watermark stays behind the greatest event time.
 
-// A suggested disorder covers all but one in lateShare of the records. minLate applies to the
-// status of an earlier release, which does not count delays by cause. The advice names idleness as
-// a cause only if SourceClock.DelayedByIdleness has reached minLate.
-const minLate, lateShare = 10, 1000
+// A suggested disorder covers all but one in lateShare of the records.
+const lateShare = 1000
 
 // received returns the number of records that were sent to an operator. If a combiner
 // pre-aggregates them, o.RecordsIn counts each partial result as one record, so the combiner's
@@ -184,23 +182,13 @@ func (s *Status) lateAdvice(c *SourceClock) string {
 	return s.lateShareText(o, o.Late) + s.lateDroppedText(o) + ". " + causes
 }
 
-// delayTexts explains the delays of a source, the most frequent cause first. An instance of an
-// earlier release counts no causes, so they are then inferred from the counters in c.
+// delayTexts explains the delays of a source, the most frequent cause first.
 func (s *Status) delayTexts(c *SourceClock) (texts []string) {
 	byCount := func(a, b Notice) int { return cmp.Compare(b.Count, a.Count) }
 	for _, n := range slices.SortedStableFunc(slices.Values(s.Notices), byCount) {
 		if cause, known := notice.Parse(n.Cause); known && cause.IsDelay() && n.Node == c.Source {
 			texts = append(texts, s.delayText(c, n, cause))
 		}
-	}
-	if len(texts) > 0 || c.Table {
-		return texts
-	}
-	if c.Behind.covering() > c.Time.DisorderSeconds {
-		texts = append(texts, s.disorderRemedy(c, c.Behind.MaxSeconds))
-	}
-	if c.DelayedByIdleness >= minLate && c.Time.IdleSeconds > 0 {
-		texts = append(texts, s.delayText(c, Notice{Count: c.DelayedByIdleness}, notice.Idleness))
 	}
 	return texts
 }

@@ -7,10 +7,7 @@ import (
 
 func TestAdviceJoinsLateRecordsAndCausesOfDifferentInstances(t *testing.T) {
 	s := timedJob(t)
-	s.Operators[0].Late, s.Clocks[0].Time.IdleSeconds, s.Clocks[0].DelayedByIdleness = 80, 0, 80
-	if advice := Complete(s).Clocks[0].Advice; strings.Contains(advice, "never") {
-		t.Errorf("an earlier release with idle: never: %s", advice)
-	}
+	s.Operators[0].Late, s.Clocks[0].Time.IdleSeconds = 80, 0
 	s.Operators = append(s.Operators, Operator{Operator: "hourly.combine", RecordsIn: 20000, RecordsOut: 1000})
 	for range 2 {
 		s.AddShare(&Status{

@@ -77,23 +77,13 @@ func (s *Status) RecordTotals() (totals []RecordCount) {
 	return totals
 }
 
-// recentOf returns s.Recent. A status from an earlier release of Weir lacks that field, and has
-// only the totals of the attempt. All records in those totals then count as recent.
-func recentOf(s *Status) Recent {
-	if s.Recent == nil {
-		return Recent{Records: s.RecordTotals()}
-	}
-	return *s.Recent
-}
+// recentOf returns s.Recent, which is empty for an instance that has not sent a status yet.
+func recentOf(s *Status) Recent { return *cmp.Or(s.Recent, new(Recent)) }
 
 // addRecent adds the recent records and outages of another instance. It changes no memory that s
-// shares. If s.Recent is nil, it stays nil, and recentOf falls back on the totals.
+// shares.
 func (s *Status) addRecent(of *Status) {
-	if s.Recent == nil {
-		return
-	}
-
-	sum := *s.Recent
+	sum := recentOf(s)
 	sum.Records = slices.Clone(sum.Records)
 	for _, c := range recentOf(of).Records {
 		sum.Records = addCount(sum.Records, c)

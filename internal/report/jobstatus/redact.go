@@ -38,8 +38,7 @@ func (s *Status) addRedactions(more map[string]string) {
 // Redact replaces the texts that may quote records. It changes no memory that s shares.
 func (s *Status) Redact() {
 	own := func(text string) string { return cmp.Or(s.Redactions[text], text) }
-	// An instance of an earlier release sends no redactions for the errors of its services. Such an
-	// error may still quote a record, so one without a redaction is hidden completely.
+	// The error of a service may quote a record, so one without a redaction is hidden completely.
 	ofService := func(text string) string { return cmp.Or(s.Redactions[text], redact.Mark) }
 	s.Reason = own(s.Reason)
 	s.Warnings, s.Failures = slices.Clone(s.Warnings), slices.Clone(s.Failures)

@@ -11,6 +11,10 @@ import (
 // SchemaVersion is the version of the Status document. It goes up when a reader of the old one would be misled.
 const SchemaVersion = 1
 
+// RepairVersion is the Status.RepairVersion of this binary. The oldest release from which a cluster
+// can roll reports the same, and each release before it less.
+const RepairVersion = 5
+
 // State is the lifecycle state of a job.
 type State string
 
@@ -45,13 +49,11 @@ type Status struct {
 	Time time.Time `json:"time"`
 	Identity
 	// Revision is a short digest of the pipeline that the job runs. It is absent while an instance of
-	// a cluster knows no coordinator, and under a coordinator whose version does not report it.
+	// a cluster knows no coordinator.
 	Revision string `json:"revision,omitempty"`
-	// SavepointVersion is the newest format of savepoints that the instance restores. Releases that
-	// restore only formats before 5 do not report it.
+	// SavepointVersion is the newest format of savepoints that the instance restores.
 	SavepointVersion int `json:"savepoint_version,omitempty"`
-	// RepairVersion tells which rebuild requests the instance can read and carry out. Releases with
-	// a RepairVersion before 2 do not report it.
+	// RepairVersion tells which rebuild requests the instance can read and carry out.
 	RepairVersion int   `json:"repair_version,omitempty"`
 	State         State `json:"state"`
 	// Reason says why the job failed, or what it waits for; empty where there is nothing to say.
@@ -103,8 +105,7 @@ type Status struct {
 	Diagnosis *Diagnosis `json:"diagnosis,omitempty"`
 	// Verdict tells whether the job is healthy. The server fills it in.
 	Verdict *Verdict `json:"verdict,omitempty"`
-	// Recent has what the instances have learned by watching the job over time. It is absent under
-	// a coordinator whose version does not report it.
+	// Recent has what the instances have learned by watching the job over time.
 	Recent *Recent `json:"recent,omitempty"`
 
 	// Deliveries has the progress of each partition of the sinks that deliver to an external
@@ -340,7 +341,7 @@ func (s *Status) Within(job *Status) Status {
 	all.Identity, all.Started, all.Incidents, all.Store, all.Peers = s.Identity, s.Started, s.Incidents, s.Store, s.Peers
 	all.Memory, all.Tracing, all.Credentials, all.SavepointVersion = s.Memory, s.Tracing, s.Credentials, s.SavepointVersion
 	all.RepairVersion = s.RepairVersion
-	if all.Graph == nil { // a coordinator of an earlier release sends neither Graph nor Loads
+	if all.Graph == nil { // a brief has neither Graph nor Loads
 		all.Graph, all.Loads = s.Graph, s.Loads
 	}
 	all.Views = withOwnViews(job.Views, s)

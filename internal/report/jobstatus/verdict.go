@@ -89,8 +89,7 @@ func VerdictKinds() []VerdictKind {
 	return append(kinds, VerdictDamaged, VerdictWarning, VerdictRetrying)
 }
 
-// VerdictOf returns the verdict of a completed status. A status from an earlier release of Weir has
-// no verdict, so VerdictOf computes one.
+// VerdictOf returns the verdict of a status, and computes it if the status has none.
 func VerdictOf(s *Status) *Verdict {
 	if s.Verdict != nil {
 		return s.Verdict

@@ -145,7 +145,7 @@ func TestLateRecordsGetAdvice(t *testing.T) {
 	if advice := Complete(s).Clocks[0].Advice; advice != "" {
 		t.Errorf("without late records: %s", advice)
 	}
-	s.Operators[0].Late = 1
+	s.Operators[0].Late, s.Notices = 1, []Notice{{Node: "orders", Cause: "disorder", Count: 80, MaxSeconds: 30}}
 	if advice := Complete(s).Clocks[0].Advice; !strings.Contains(advice, "time.disorder to") {
 		t.Errorf("with one late record: %s", advice)
 	}
@@ -155,10 +155,11 @@ func TestLateRecordsGetAdvice(t *testing.T) {
 	}
 	s.Operators[0].Late = 80
 	if advice := Complete(s).Clocks[0].Advice; !strings.Contains(advice,
-		"80 of 1000 records were late for hourly. Set sources.orders.time.disorder to 30s instead of 5s") {
+		"80 of 1000 records were late for hourly. 80 records of orders") ||
+		!strings.Contains(advice, "Set sources.orders.time.disorder to 30s instead of 5s") {
 		t.Errorf("with disorder: %s", advice)
 	}
-	s.Clocks[0].Time.DisorderSeconds, s.Clocks[0].DelayedByIdleness = 30, 80
+	s.Notices[0].Cause = "idleness"
 	if advice := Complete(s).Clocks[0].Advice; strings.Contains(advice, "disorder") ||
 		!strings.Contains(advice, "raise sources.orders.time.idle") {
 		t.Errorf("with idleness: %s", advice)

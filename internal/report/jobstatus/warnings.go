@@ -119,17 +119,6 @@ func noticeWarnings(s *Status) (texts []string) {
 			texts = append(texts, n.Text)
 		}
 	}
-	if s.Recent != nil {
-		return texts
-	}
-
-	// Without s.Recent, the status comes from an earlier release, which reports no notices. Use the
-	// advice in its clocks instead.
-	for _, c := range s.Clocks {
-		if c.Advice != "" {
-			texts = append(texts, c.Advice)
-		}
-	}
 	return texts
 }
 

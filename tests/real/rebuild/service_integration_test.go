@@ -279,7 +279,6 @@ func (s *service) follow(ctx context.Context) {
 	f := follower{rows: totals{}}
 	for instance := 0; sleep.For(ctx, readPause) == nil; instance++ {
 		header := http.Header{"Accept": {"text/event-stream"}, "Last-Event-Id": {f.token}}
-		header.Set("User-Agent", "Mozilla/5.0")
 		if body := s.open(ctx, instance, "totals", header); body != nil {
 			s.readEvents(&f, bufio.NewScanner(body))
 			body.Close()

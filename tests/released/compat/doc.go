@@ -4,7 +4,7 @@
 //
 // The tests build the releases from the git history, so they need a full clone. They keep the
 // binaries in ~/.cache/weir. Each test runs with the newest release that suits it, and LONG=1 adds
-// all others:
+// all others, except to the rolls:
 //
 //	make integration-compat
 //

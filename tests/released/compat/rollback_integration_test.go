@@ -13,21 +13,16 @@ import (
 )
 
 // TestRollbackToTheRelease upgrades the released binary with weir upgrade, and returns to it with weir
-// rollback. The first release needs the command line that weir rollback prints, and must ignore the
-// new files in the store. A later release must obey the request that the current binary stores.
+// rollback. The release must obey the request that the current binary stores.
 func TestRollbackToTheRelease(t *testing.T) {
 	t.Parallel()
-	forEach(t, outdated, testRollback)
-}
-
-func testRollback(t *testing.T, r *release) {
-	released, current := r.trees(t)
+	released, current := outdated[len(outdated)-1].trees(t)
 	kafka, store, load := kafkatest.Fake(t).Endpoint, t.TempDir(), newWorkload()
 	input := kafka.CreateTopic("orders", partitions)
 	j := newJob(t, kafka, input, store, "fs")
-	run := func(version *tree, orders int, flags ...string) *process {
+	run := func(version *tree, orders int) *process {
 		kafka.Produce(input, load.next(orders)...)
-		p := j.start(version, j.listen, nil, flags...)
+		p := j.start(version, j.listen, nil)
 		j.awaitInput(p)
 		return p
 	}
@@ -40,7 +35,7 @@ func testRollback(t *testing.T, r *release) {
 	up := decode[upgrade.Upgrade](t, current.run(t, "upgrade", j.file, "--to-version=current", "--output=json"))
 	p.stop()
 	upgraded := len(j.read("copies"))
-	if !up.Resumed || (up.From.Revision == "") != (r == first) || upgraded == saved {
+	if !up.Resumed || up.From.Revision == "" || upgraded == saved {
 		t.Fatalf("%d and then %d copies, and the upgrade %+v", saved, upgraded, up)
 	}
 
@@ -48,23 +43,13 @@ func testRollback(t *testing.T, r *release) {
 		t.Errorf("the job has taken savepoint %s, although weir upgrade had taken %s", name, up.Savepoint.Name)
 	}
 
-	var flags []string
-	if r == first {
-		flags = j.rollbackFlags(current)
-		writeFile(t, filepath.Join(store, j.name, "rollbacks", "request.json"),
-			readFile(t, "../../../checkpoint/testdata/rollback-v1.json"))
-	} else {
-		j.prepareRoll(current, "rollback", "--yes")
-	}
-	p = j.start(released, j.listen, nil, flags...)
+	j.prepareRoll(current, "rollback", "--yes")
+	p = j.start(released, j.listen, nil)
 	j.awaitCommit(p, func() {})
 	j.awaitInput(p)
 	p.stop()
 	if got, want := len(j.read("copies")), 2*upgraded-saved; got != want {
-		t.Errorf("%d copies, want %d, with the flags %q", got, want, flags)
-	}
-	if r == first {
-		readFile(t, store, j.name, "rollbacks", "request.json")
+		t.Errorf("%d copies, want %d", got, want)
 	}
 	readFile(t, store, j.name, "upgrades", "000001.json")
 }

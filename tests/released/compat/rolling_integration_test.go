@@ -27,33 +27,23 @@ import (
 
 // TestRollingUpgradeFromRelease replaces the three instances of a job one at a time under load. The new
 // instances are killed during their takeover. After each step, the job must commit with the instances
-// of one version. The checker judges one branch of the pipeline, and the workload the others. With a
-// release that has event time, the windows of a further branch must close after each step too. A
-// release that has checkpoint topics uses one. At the end, the release continues from the savepoint.
+// of one version. The checker judges one branch of the pipeline, and the workload the others. The
+// windows of a further branch must close after each step too. At the end, the release continues from
+// the savepoint.
 func TestRollingUpgradeFromRelease(t *testing.T) {
 	t.Parallel()
-	forEach(t, releases, testRoll)
-}
-
-func testRoll(t *testing.T, r *release) {
+	r := newest
 	released, current := r.trees(t)
 	kafka, store, load := kafkatest.Start(t).Endpoint, t.TempDir(), newWorkload()
 	c := newCluster(newJob(t, kafka, kafka.CreateTopic("orders", partitions), store, "pebble"))
 	topics := c.addViews()
-	if r != first {
-		c.readings = c.addReadings()
-	}
-	if slices.Contains(sinceFourth, r) {
-		c.useCheckpointTopic()
-	}
+	c.readings = c.addReadings()
+	c.useCheckpointTopic()
 	stopFeed := c.feed(func() (batch []*kgo.Record) {
 		for _, o := range load.next(10) {
 			batch = append(batch, &kgo.Record{Topic: c.inputs[0], Partition: o.Partition, Value: o.Value, Timestamp: o.Time})
 		}
-		if c.readings != nil {
-			batch = append(batch, c.readings.next()...)
-		}
-		return batch
+		return append(batch, c.readings.next()...)
 	})
 	for i := range c.members {
 		c.startMember(i, released)
@@ -63,12 +53,9 @@ func testRoll(t *testing.T, r *release) {
 
 	// The coordinator is second, so that the two versions elect its successor together.
 	order := []int{(coordinator + 1) % instances, coordinator, (coordinator + 2) % instances}
-	switch {
-	case r == first: // its coordinator keeps the job until it stops
-		c.killTakeover(current, r.midUpgrade(), order...)
-	case r.isOutdated():
+	if r.isOutdated() {
 		c.killTakeover(current, r.midUpgrade(), order[:majority]...)
-	default:
+	} else {
 		c.replace(order[0], current)
 		c.replace(order[1], current)
 	}
@@ -87,9 +74,6 @@ func testRoll(t *testing.T, r *release) {
 		return
 	}
 
-	if r == first { // see TestRollbackAfterAKillBeforeTheCommit
-		c.removeUncommitted(current, store)
-	}
 	c.flags = c.rollbackFlags(current)
 	for i := range c.members {
 		c.startMember(i, released)
@@ -132,13 +116,9 @@ func recordCluster(t *testing.T, r *release) {
 func (c *cluster) killTakeover(current *tree, point failpoint.Point, replaced ...int) {
 	c.t.Helper()
 	var doomed []*process
-	for done, i := range replaced {
-		if done < majority {
-			c.awaitProgress()
-			c.members[i].stop()
-		} else { // an election may have begun the takeover, whose kill can leave no quorum
-			must(c.t, c.members[i].Kill())
-		}
+	for _, i := range replaced {
+		c.awaitProgress()
+		c.members[i].stop()
 		c.startMember(i, current, failAt(point))
 		doomed = append(doomed, c.members[i])
 	}

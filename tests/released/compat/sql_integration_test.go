@@ -72,8 +72,10 @@ func testSQL(t *testing.T, r *release, script string) {
 	}
 
 	s.restart("the file of EXPLAIN", s.newExplainedJob())
-	s.roll("the script", s.newJob())
-	s.roll("the file of EXPLAIN", s.newExplainedJob())
+	if r == newest {
+		s.roll("the script", s.newJob())
+		s.roll("the file of EXPLAIN", s.newExplainedJob())
+	}
 }
 
 // scriptValues starts the servers of a script, and returns the value of each of its variables.

@@ -18,8 +18,7 @@ let announced = "";
 export function showHeader(s) {
   if (last && last.instance === s.instance && last.started !== s.started) restarted = s.started;
   last = s;
-  // The page can outlive its instance, and an earlier release has no verdict.
-  const verdict = s.verdict ?? { kind: s.state, level: s.diagnosis.level, summary: `is ${s.state}`, findings: [] };
+  const verdict = s.verdict;
   document.title = `${verdict.level === "ok" ? "" : "⚠ "}${s.job} · Weir`;
   show("job", s.job);
   showIdentity(s, s.state);
@@ -82,7 +81,7 @@ function notices(s) {
   }
   const measured = s.loads?.[0]?.subtasks ?? 0;
   if (s.members && s.state === "running" && measured < s.subtasks.length) {
-    all.push(`Rates cover ${measured} of ${s.subtasks.length} subtasks. Instances of an earlier release do not report theirs.`);
+    all.push(`Rates cover ${measured} of ${s.subtasks.length} subtasks. The others have not reported yet.`);
   }
   return all;
 }

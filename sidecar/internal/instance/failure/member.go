@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"slices"
 
-	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/report/redact"
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/task"
@@ -21,16 +19,9 @@ func (e *RemoteError) Error() string {
 	return fmt.Sprintf("instance %s: %s", e.Fault.Instance, e.Fault.Text)
 }
 
-// Redacted implements redact.Redacter: it returns the message without the contents of records. An
-// instance of an earlier release sends no redacted text. Its whole message is then hidden if
-// Fault.Cause is an operator, the data or the state, because such errors may quote records.
+// Redacted implements redact.Redacter: it returns the message without the contents of records.
 func (e *RemoteError) Redacted() string {
-	text := e.Fault.Text
-	if slices.Contains([]jobstatus.Cause{jobstatus.CauseOperator, jobstatus.CauseData, jobstatus.CauseState},
-		jobstatus.Cause(e.Fault.Cause)) {
-		text = redact.Mark
-	}
-	return fmt.Sprintf("instance %s: %s", e.Fault.Instance, cmp.Or(e.Fault.Redacted, text))
+	return fmt.Sprintf("instance %s: %s", e.Fault.Instance, e.Fault.Redacted)
 }
 
 // OperatorDecides reports whether an administrator must act.

@@ -18,16 +18,9 @@ func TestTheErrorOfAnotherInstanceIsRedacted(t *testing.T) {
 	if at := fault.Record; at.Source != "in" || at.Topic != "cards" || at.Offset != 7 {
 		t.Errorf("the position of the record is %+v", at)
 	}
-	earlier := fault
-	earlier.Redacted = ""
-	for want, remote := range map[string]error{
-		"instance weir-1: the record at offset 7 of cards-0": &failure.RemoteError{Fault: fault},
-		"instance weir-1: " + redact.Mark:                    &failure.RemoteError{Fault: earlier},
-	} {
-		err := fmt.Errorf("attempt 1: %w", remote)
-		if got := redact.Error(err); !strings.Contains(got, want) || strings.Contains(got, "HUSH") ||
-			!strings.Contains(err.Error(), "HUSH") {
-			t.Errorf("%v is redacted to %s", err, got)
-		}
+	err := fmt.Errorf("attempt 1: %w", &failure.RemoteError{Fault: fault})
+	if got := redact.Error(err); !strings.Contains(got, "instance weir-1: the record at offset 7 of cards-0") ||
+		strings.Contains(got, "HUSH") || !strings.Contains(err.Error(), "HUSH") {
+		t.Errorf("%v is redacted to %s", err, got)
 	}
 }

@@ -295,16 +295,12 @@ func TestVerdictCoversOtherInstances(t *testing.T) {
 		worker := startJob(t)
 		worker.run(time.Second, counts("dropped", 7))
 
-		current, earlier := sent(t, worker.status()), sent(t, worker.status())
-		earlier.Recent = nil
-		for _, share := range []*jobstatus.Status{current, earlier} {
-			job := coordinator.status()
-			job.AddShare(share)
-			expectVerdict(t, job, jobstatus.VerdictDropping, "dropped 7 records")
+		job := coordinator.status()
+		job.AddShare(sent(t, worker.status()))
+		expectVerdict(t, job, jobstatus.VerdictDropping, "dropped 7 records")
 
-			spare := startJob(t).status()
-			expectVerdict(t, spare.Within(sent(t, job)), jobstatus.VerdictDropping, "dropped 7 records")
-		}
+		spare := startJob(t).status()
+		expectVerdict(t, spare.Within(sent(t, job)), jobstatus.VerdictDropping, "dropped 7 records")
 	})
 }
 

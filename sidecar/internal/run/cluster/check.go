@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/base/backoff"
-	"github.com/weirstream/weir/internal/remote/peer"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/report/redact"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
@@ -164,9 +163,9 @@ func (m *remote) verdict() verdict {
 
 // checking reports whether the instance has another pipeline than this one (m.other), and its first
 // check is under way. A leader that chooses a revision counts such an instance as still connecting,
-// and may wait for it; see surveyAssuming. The result is false if the instance's release makes no
-// such check, or if its check has met an error, because a result may then never come.
+// and may wait for it; see surveyAssuming. The result is false if its check has met an error,
+// because a result may then never come.
 func (m *remote) checking() bool {
 	v := m.verdict()
-	return m.other && m.level >= peer.LevelRevisions && v.fitness() == revision.Unchecked && v.Error == ""
+	return m.other && v.fitness() == revision.Unchecked && v.Error == ""
 }

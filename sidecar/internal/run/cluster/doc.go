@@ -28,9 +28,8 @@
 // proven once the job has prepared a checkpoint with it.
 //
 // A team is the workers of one attempt. A hello is the first message of a connection between two
-// instances. It has the sender's pipeline digest and its protocol level (package peer), which tells
-// the messages that its release understands. A voter is an instance that counts towards Raft's
-// majority, and a server is the entry of an instance in Raft's configuration.
+// instances. It has the sender's pipeline digest (package peer). A voter is an instance that counts
+// towards Raft's majority, and a server is the entry of an instance in Raft's configuration.
 //
 // To preload is to download the state of a subtask while it still runs elsewhere. An order
 // (control.Preload) is the coordinator's message that tells an instance what to preload.

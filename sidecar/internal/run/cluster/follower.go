@@ -26,10 +26,6 @@ type follower struct {
 	missing seldom.Log
 	// leaderless warns when the cluster has had no leader for long.
 	leaderless leaderless
-	// toldOfDrains is true if the coordinator has at least peer.LevelHandover. Such a release tells
-	// its workers that an attempt was drained (End.Drained), and accepts reports on services. The
-	// field is constant during a connection.
-	toldOfDrains bool
 	// unannounced is true if the last run did not find the marker of its attempt. The coordinator
 	// puts that marker into the checkpoint store, so that workers can verify that they use the same
 	// store. The first miss may come from an outdated message, so only a second one counts as a
@@ -116,8 +112,7 @@ func (f *follower) call(ctx context.Context, leader, address string) (*peer.Conn
 }
 
 // follow works for one coordinator. It returns nil when the connection fails or ends, and an error
-// if this instance cannot work any more. The protocol level of the coordinator decides which
-// reports it gets, because an older release does not know those on preloads or services.
+// if this instance cannot work any more.
 func (f *follower) follow(ctx context.Context, leader, address string) error {
 	raw, err := f.call(ctx, leader, address)
 	if err != nil {
@@ -133,21 +128,13 @@ func (f *follower) follow(ctx context.Context, leader, address string) error {
 	inner, cancel := context.WithCancelCause(ctx)
 	f.connected(conn, &jobView{enqueue: func(m control.Message) { f.send(cancel, m) }, closed: inner.Done()})
 	var watching sync.WaitGroup
-	sendStatus := f.statusSender(cancel, raw.Peer().Level)
+	sendStatus := f.statusSender(cancel)
 	watching.Go(func() { f.watch(inner, cancel, leader, sendStatus) })
 	watching.Go(func() { f.node.watchRevision(inner, raw.Peer().Pipeline, sendStatus) })
 	watching.Go(func() { f.watchStore(inner) })
-	if raw.Peer().Level >= peer.LevelPreload {
-		send := func(report control.Preloaded) { f.send(cancel, control.Message{Preloaded: &report}) }
-		watching.Go(f.node.moves.reportPreloads(inner, send))
-	} else {
-		// This coordinator sends no orders. The empty one cancels the order of an earlier coordinator.
-		f.node.moves.followOrder(control.Preload{})
-	}
-	f.toldOfDrains = raw.Peer().Level >= peer.LevelHandover
-	if f.toldOfDrains {
-		watching.Go(func() { f.reportServices(inner, cancel) })
-	}
+	sendPreloaded := func(report control.Preloaded) { f.send(cancel, control.Message{Preloaded: &report}) }
+	watching.Go(f.node.moves.reportPreloads(inner, sendPreloaded))
+	watching.Go(func() { f.reportServices(inner, cancel) })
 	err = conn.Run(inner, func(m control.Message) error { return f.handle(inner, cancel, conn, m) })
 	cancel(err)
 	if errors.Is(err, control.ErrMessage) {
@@ -227,13 +214,8 @@ func (f *follower) watch(ctx context.Context, cancel context.CancelCauseFunc, le
 }
 
 // leave asks the coordinator to continue without this instance. A spare asks too, because Raft may
-// need its vote for the majority that records a checkpoint. The coordinator of an older release
-// (toldOfDrains is false) does not consider votes, so its spare stops at once.
+// need its vote for the majority that records a checkpoint.
 func (f *follower) leave(cancel context.CancelCauseFunc) {
-	if f.current().over() && !f.toldOfDrains {
-		cancel(gracefulStop(endingIdle))
-		return
-	}
 	f.node.opts.Status.SetState(jobstatus.Draining,
 		"waiting for the coordinator to reassign the subtasks of this instance")
 	f.send(cancel, control.Message{Leave: &control.Leave{}})
@@ -269,8 +251,8 @@ func (f *follower) send(cancel context.CancelCauseFunc, m control.Message) {
 const statusInterval = time.Second
 
 // statusSender returns the function that sends the status of this instance on a new connection.
-func (f *follower) statusSender(cancel context.CancelCauseFunc, level int) func() {
-	views := &viewSender{level: level, enqueue: func(m control.Message) { f.send(cancel, m) }}
+func (f *follower) statusSender(cancel context.CancelCauseFunc) func() {
+	views := &viewSender{enqueue: func(m control.Message) { f.send(cancel, m) }}
 	return func() { views.send(newViewEncoder(viewWhole, f.node.opts.View.Own())) }
 }
 

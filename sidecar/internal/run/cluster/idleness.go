@@ -17,10 +17,7 @@ func (c *Node) KeepIdleness(idleness control.Idleness) {
 
 	all, _ := c.registry.present()
 	for _, m := range all {
-		// A release of Weir that is too old for preloads is also too old for the Idleness message.
-		if !m.cannotPreload() {
-			m.send(control.Message{Idleness: &idleness})
-		}
+		m.send(control.Message{Idleness: &idleness})
 	}
 }
 

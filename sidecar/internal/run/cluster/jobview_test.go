@@ -6,7 +6,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/weirstream/weir/internal/remote/peer"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar/control"
 )
@@ -21,9 +20,8 @@ type statusLink struct {
 	silent bool
 }
 
-func newStatusLink(t *testing.T, level int) *statusLink {
+func newStatusLink(t *testing.T) *statusLink {
 	l := new(statusLink)
-	l.sender.level = level
 	l.sender.enqueue = func(m control.Message) {
 		l.sent = append(l.sent, m.View...)
 		if _, err := l.view.receive(m.View); err != nil {
@@ -52,27 +50,25 @@ func (l *statusLink) tick(records int64, since time.Time, skew time.Duration) {
 }
 
 func TestTheWholeStatusIsSentOnlyOnRequest(t *testing.T) {
-	for level, want := range map[int]int{peer.LevelStopping: 10, peer.LevelBrief: 2} {
-		synctest.Test(t, func(t *testing.T) {
-			l := newStatusLink(t, level)
-			for records := range int64(10) {
-				l.tick(records, time.Time{}, 0)
-				for range 3 * (records % 5 / 4) { // three readers after each fifth tick
-					if got := l.view.whole().Sources; len(got) != 1 || got[0].Records != records {
-						t.Errorf("level %d: %+v, want %d records", level, got, records)
-					}
+	synctest.Test(t, func(t *testing.T) {
+		l := newStatusLink(t)
+		for records := range int64(10) {
+			l.tick(records, time.Time{}, 0)
+			for range 3 * (records % 5 / 4) { // three readers after each fifth tick
+				if got := l.view.whole().Sources; len(got) != 1 || got[0].Records != records {
+					t.Errorf("%+v, want %d records", got, records)
 				}
 			}
-			if sent := bytes.Count(l.sent, []byte("a-source")); sent != want {
-				t.Errorf("level %d: the sources were sent %d times, want %d", level, sent, want)
-			}
-		})
-	}
+		}
+		if sent := bytes.Count(l.sent, []byte("a-source")); sent != 2 {
+			t.Errorf("the sources were sent %d times, want 2", sent)
+		}
+	})
 }
 
 func TestUnchangedMembersKeepTheirTimesUnderClockSkew(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, since := newStatusLink(t, peer.LevelBrief), time.Now()
+		l, since := newStatusLink(t), time.Now()
 		for range 3 {
 			time.Sleep(statusInterval)
 			l.tick(0, since, time.Hour)
@@ -88,7 +84,7 @@ func TestUnchangedMembersKeepTheirTimesUnderClockSkew(t *testing.T) {
 
 func TestASilentCoordinatorDelaysTheStatusOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, began := newStatusLink(t, peer.LevelBrief), time.Now()
+		l, began := newStatusLink(t), time.Now()
 		l.silent = true
 		l.tick(7, began, 0)
 		for range 3 {
@@ -110,7 +106,7 @@ func TestASilentCoordinatorDelaysTheStatusOnce(t *testing.T) {
 // A brief lacks most causes of a bad verdict, and one good verdict silences WeirJobUnhealthy.
 func TestASilentCoordinatorGivesNoGoodVerdict(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newStatusLink(t, peer.LevelBrief)
+		l := newStatusLink(t)
 		l.silent = true
 		job := jobstatus.Status{Time: time.Now(), State: jobstatus.Running, Damage: []jobstatus.Damage{{Text: "lost"}}}
 		job.Checkpoints.Committed = &jobstatus.Committed{Time: job.Time}

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/remote/fleet"
-	"github.com/weirstream/weir/internal/remote/peer"
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/internal/monitor/probe"
@@ -89,13 +88,11 @@ func (v *mover) setCheckpoint(manifest string, bytes int64) {
 	v.registry.announce()
 }
 
-// plansMoves reports whether planned moves are possible and useful. They must be configured, and the
-// release of every connected instance must support them. State up to smallState needs a plan only
-// for the sake of waves. The caller holds v.mu.
-func (v *mover) plansMoves(all []*remote) bool {
+// plansMoves reports whether planned moves are configured and useful. State up to smallState needs a
+// plan only for the sake of waves. The caller holds v.mu.
+func (v *mover) plansMoves() bool {
 	enabled := v.settings.PreloadTimeout > 0 || v.settings.Standbys > 0
-	older := slices.ContainsFunc(all, (*remote).cannotPreload)
-	return enabled && !older && (v.mu.bytes > smallState || v.awaitsWaves())
+	return enabled && (v.mu.bytes > smallState || v.awaitsWaves())
 }
 
 // planMoves tells all instances what to preload during the attempt of team. A rebalance that is not
@@ -105,7 +102,7 @@ func (v *mover) planMoves(team worker.Team, all []*remote) bool {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 
-	if !v.plansMoves(all) {
+	if !v.plansMoves() {
 		v.sendOrders(all, func(string) control.Preload { return control.Preload{} })
 		return true
 	}
@@ -158,7 +155,7 @@ func (v *mover) describeForMoves(team worker.Team, all []*remote) moveView {
 func (v *mover) sendOrders(all []*remote, orderOf func(instance string) control.Preload) {
 	for _, m := range all {
 		order := orderOf(m.id)
-		if !m.cannotPreload() && !reflect.DeepEqual(&order, m.order) {
+		if !reflect.DeepEqual(&order, m.order) {
 			m.order = &order
 			m.send(control.Message{Preload: &order})
 		}
@@ -185,13 +182,11 @@ func (v *mover) pickHolders(team *worker.Team, others []*remote, here []memberSt
 	own := v.preloaded(v.opts.Host.Preloads().OnDisk())
 	self := moveCandidate{ID: v.opts.Settings.Instance, Eligible: selfEligible, Preloaded: own}
 	view.Instances = append(view.Instances, self)
-	if !slices.ContainsFunc(others, (*remote).cannotPreload) {
-		team.Holdings = view.Holdings()
-	}
+	team.Holdings = view.Holdings()
 
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if !v.plansMoves(others) || len(view.Owners) != v.opts.Settings.Subtasks {
+	if !v.plansMoves() || len(view.Owners) != v.opts.Settings.Subtasks {
 		return nil
 	}
 	view.Small = v.mu.bytes <= smallState
@@ -208,6 +203,3 @@ func (m *remote) preloaded() control.Preloaded {
 	report.Stopping = report.Stopping || m.mu.leaving
 	return report
 }
-
-// cannotPreload reports whether the instance runs a release from before preloads.
-func (m *remote) cannotPreload() bool { return m.level < peer.LevelPreload }

@@ -68,10 +68,8 @@ func (f *follower) handle(
 
 // ended handles the End message for the run t. It returns a gracefulStop if this instance may
 // leave. An instance that is shutting down leaves at the end of any attempt. If it is settled, it
-// reports endingLeft, which says that its work is committed, and otherwise endingUndrained. A
-// coordinator of an older release never sets End.Drained (toldOfDrains is false). The instance then
-// cannot tell a drain from a failure, and reports endingLeft. An instance that stays acknowledges a
-// drain with the message Ended.
+// reports endingLeft, which says that its work is committed, and otherwise endingUndrained. An
+// instance that stays acknowledges a drain with the message Ended.
 func (f *follower) ended(conn *control.Conn, t *attemptRun, end *control.End) error {
 	switch {
 	case end.Job != nil:
@@ -84,7 +82,7 @@ func (f *follower) ended(conn *control.Conn, t *attemptRun, end *control.End) er
 		f.node.opts.Host.Settle()
 	}
 	switch stops := f.node.opts.Shutdown.Requested(); {
-	case stops && (f.node.opts.Host.Settled() || !f.toldOfDrains):
+	case stops && f.node.opts.Host.Settled():
 		return gracefulStop(endingLeft)
 	case stops:
 		return gracefulStop(endingUndrained)

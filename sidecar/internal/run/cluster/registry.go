@@ -78,8 +78,7 @@ func (r *registry) serve(c *peer.Conn) {
 		return
 	}
 	m := newRemote(hello.Instance, hello.Address, control.NewConn(c, r.silence))
-	m.changed, m.other, m.level = r.announce, hello.Pipeline != r.pipeline, hello.Level
-	m.views.level, m.views.enqueue = m.level, m.send
+	m.changed, m.other, m.views.enqueue = r.announce, hello.Pipeline != r.pipeline, m.send
 	m.revision, m.version = revision.Short(hello.Pipeline), hello.Build
 	r.blocklist.connected(m.id, hello.Process)
 	r.add(m)

@@ -7,7 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/weirstream/weir/internal/remote/peer"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/control"
@@ -31,9 +30,7 @@ type remote struct {
 	// gets no subtasks for that reason.
 	other     bool
 	exclusion exclusionLog
-	// level, revision and version are the instance's protocol level, the revision of its pipeline,
-	// and its version of Weir.
-	level             int
+	// revision and version are those of the instance's pipeline and of its binary.
 	revision, version string
 	// changed is called when the instance wants to leave, or reports on its services, its preloads
 	// or its revision.
@@ -244,9 +241,8 @@ func (m *remote) Flush(n record.CheckpointID) {
 }
 
 // Drained implements worker.Worker. Close then tells the instance that the attempt was drained
-// (End.Drained). A release before LevelHandover does not understand that field and would never
-// confirm it, so it is not told.
-func (m *remote) Drained() { m.present().drained = m.level >= peer.LevelHandover }
+// (End.Drained).
+func (m *remote) Drained() { m.present().drained = true }
 
 // Close implements worker.Worker. It queues the End of the attempt under the lock, so that the
 // instance gets it before the permission to leave (releaseIfLeaving).
@@ -295,14 +291,14 @@ func (m *remote) awaitConfirmation(ctx context.Context) {
 }
 
 // awaitsReport reports whether the instance has yet to send its first report of the services that
-// it can reach. It gets no subtasks until then. A release before LevelHandover never sends one.
+// it can reach. It gets no subtasks until then.
 func (m *remote) awaitsReport() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.mu.services == nil && m.level >= peer.LevelHandover
+	return m.mu.services == nil
 }
 
-// outages returns the services that the instance cannot reach. An older version reports none.
+// outages returns the services that the instance cannot reach.
 func (m *remote) outages() outages {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -313,24 +309,14 @@ func (m *remote) outages() outages {
 }
 
 // probes returns the instance's latest results of testing whether it can reach the services,
-// brokers and destinations of the job. An older release sends only its outages of services, which
-// are converted here. Such a release has another version of the plan format, so it never runs in
-// one attempt with this instance.
-func (m *remote) probes() (results probe.Results) {
+// brokers and destinations of the job.
+func (m *remote) probes() probe.Results {
 	m.mu.Lock()
-	report := m.mu.services
-	m.mu.Unlock()
-
-	switch {
-	case report == nil:
+	defer m.mu.Unlock()
+	if m.mu.services == nil {
 		return nil
-	case report.Probes != nil:
-		return report.Probes
 	}
-	for _, o := range report.Outages {
-		results = append(results, control.Probe{Kind: probe.KindOf(o.Name), Name: o.Name, Error: o.Error, Steady: o.Lasting})
-	}
-	return results
+	return m.mu.services.Probes
 }
 
 // leaves says whether the instance wants to leave.

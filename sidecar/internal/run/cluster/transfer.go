@@ -9,7 +9,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/weirstream/weir/internal/remote/peer"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/report/redact"
 	"github.com/weirstream/weir/raftcoord"
@@ -89,16 +88,10 @@ func (t *transfers) beginTerm(ctx context.Context) error {
 		return t.node.Replicate(ctx, revision.Record{Current: t.revision, Proven: true}.Command(state.Attempt))
 	}
 	began := time.Now()
-	all, err := t.awaitMembers(ctx, state)
-	if err != nil {
+	if err := t.awaitMembers(ctx); err != nil {
 		return err
 	}
 	t.waited = time.Since(began)
-	if guess := guessRevision(state, all); stored.Current == "" && guess != "" {
-		if err := t.node.Replicate(ctx, revision.Record{Current: guess, Proven: true}.Command(state.Attempt)); err != nil {
-			return err
-		}
-	}
 	return t.awaitMajority(ctx)
 }
 
@@ -112,11 +105,11 @@ func (t *transfers) ranLastAttempt(state raftcoord.State) bool {
 // awaitMembers waits, for cluster.wait at most, until a new leader knows enough to choose a
 // revision. If the revisions differ, it also waits for members that do not answer: after a restart
 // of all instances, the last one to start may decide the majority.
-func (t *transfers) awaitMembers(ctx context.Context, state raftcoord.State) ([]*remote, error) {
+func (t *transfers) awaitMembers(ctx context.Context) error {
 	if len(t.node.expected()) > 0 {
 		t.opts.Status.SetState(jobstatus.Recovering, "waiting for other instances")
 	}
-	return t.node.gather(ctx, t.settings.Wait, func(all []*remote) bool {
+	_, err := t.node.gather(ctx, t.settings.Wait, func(all []*remote) bool {
 		view := t.survey(all)
 		// Settled means here that no member that connects later can change the choice.
 		if view.Current != "" && view.Settled() {
@@ -129,34 +122,12 @@ func (t *transfers) awaitMembers(ctx context.Context, state raftcoord.State) ([]
 		// All connected instances have this leader's revision.
 		case !slices.ContainsFunc(all, func(m *remote) bool { return m.other }):
 			return allConnected(t.node.expected(), memberStatuses(all, nil))
-		// The revisions differ, and the Raft log does not tell which one has run the job.
-		case view.Current == "":
-			return view.Absent == 0 || guessRevision(state, all) != ""
 		}
 		// If the leadership goes to an instance with the current revision, this leader need not
 		// wait for the absent members.
 		return view.Absent == 0 || outvoted && next.Revision == view.Current
 	})
-}
-
-// guessRevision guesses the revision of the last attempt from its connected workers. It is needed
-// if that attempt's coordinator ran an old release of Weir, which records no revision.
-//
-// A worker may since have been restarted with another pipeline, so the best evidence is a worker
-// that still runs such an old release. The next best is one with another revision than this
-// instance. Workers that have failed the check do not count. Without evidence, the result is "".
-func guessRevision(state raftcoord.State, all []*remote) (guess string) {
-	for _, m := range all {
-		older := m.level < peer.LevelRevisions
-		switch {
-		case !tookPart(m.id, state) || m.verdict().fitness() == revision.Unfit:
-		case older:
-			return m.revision
-		case m.other:
-			guess = m.revision
-		}
-	}
-	return guess
+	return err
 }
 
 // survey returns the input of revision.Choose. all are the connected instances.
@@ -274,9 +245,7 @@ func (t *transfers) transfer(ctx context.Context, view revision.Cluster) error {
 
 // nominate prepares the transfer of the leadership to the instance next. It records that instance's
 // revision as the chosen one. It also registers an attempt that never runs, whose workers are the
-// instances with that revision. The next leader then waits for exactly those instances. The attempt
-// also serves a next leader that runs Weir 0.1.0, which keeps the leadership only if it is a worker
-// of the last attempt.
+// instances with that revision. The next leader then waits for exactly those instances.
 //
 // A revision that lacks a majority of cluster.expect is not recorded. Its leader would otherwise
 // begin at once, instead of waiting in awaitMajority.

@@ -7,7 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/weirstream/weir/internal/remote/peer"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar/control"
 )
@@ -19,7 +18,7 @@ import (
 // receivers. The coordinator therefore sends only a brief (jobstatus.Status.Brief), and the whole
 // status when a follower requests it. jobview.go has the follower's side.
 
-// viewKind tells the purpose of a view. All kinds but viewWhole require peer.LevelBrief.
+// viewKind tells the purpose of a view.
 type viewKind string
 
 const (
@@ -35,8 +34,7 @@ type statusView struct {
 	jobstatus.Status
 	Kind viewKind `json:"view_kind,omitempty"`
 	// Unchanged names the parts that are left out, because the previous view on the connection had
-	// the same. Briefs build only on briefs, and the others on each other. It requires
-	// peer.LevelUnchanged.
+	// the same. Briefs build only on briefs, and the others on each other.
 	Unchanged []string `json:"unchanged,omitempty"`
 }
 
@@ -119,8 +117,7 @@ func (h *viewHistory) decode(text []byte) (statusView, error) {
 
 // viewSender sends the views of one connection. Any goroutine may use it.
 type viewSender struct {
-	// level is the peer's protocol level. enqueue sends a message, and must not block.
-	level   int
+	// enqueue sends a message, and must not block.
 	enqueue func(control.Message)
 	// mu also keeps the messages in order.
 	mu struct {
@@ -138,12 +135,8 @@ func (v *viewSender) send(e viewEncoder) {
 	v.sendLocked(e)
 }
 
-// share sends the brief of a job's status, or all of it if the peer could not request the rest.
+// share sends the brief of a job's status, and keeps the whole one for a request.
 func (v *viewSender) share(whole, brief viewEncoder) {
-	if v.level < peer.LevelBrief {
-		v.send(whole)
-		return
-	}
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.mu.withheld = whole.status
@@ -162,7 +155,6 @@ func (v *viewSender) reply() {
 	v.sendLocked(newViewEncoder(viewReply, s))
 }
 
-// sendLocked leaves out nothing for a peer below peer.LevelUnchanged, which could not fill it in.
 func (v *viewSender) sendLocked(e viewEncoder) {
 	previous := v.mu.sent.of(e.kind)
 	text, err := e.after(*previous)
@@ -170,7 +162,5 @@ func (v *viewSender) sendLocked(e viewEncoder) {
 		return // the status is best effort
 	}
 	v.enqueue(control.Message{View: text})
-	if v.level >= peer.LevelUnchanged {
-		*previous = e.status
-	}
+	*previous = e.status
 }

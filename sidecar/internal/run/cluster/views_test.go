@@ -5,33 +5,30 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/weirstream/weir/internal/remote/peer"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar/control"
 )
 
 func TestAViewLeavesOutWhatThePeerHas(t *testing.T) {
-	for level, wantSent := range map[int]int{peer.LevelPreload: 6, peer.LevelUnchanged: 3} {
-		sender := viewSender{level: level}
-		var received viewHistory
-		sent := 0
-		for i, entries := range []int64{1, 1, 1, 2, 0, 2, 2} {
-			want := jobstatus.Status{Attempt: int64(i)}
-			if entries > 0 {
-				want.States = []jobstatus.OperatorState{{Operator: "per_user", Entries: entries}}
-			}
-			sender.enqueue = func(m control.Message) {
-				got, err := received.decode(m.View)
-				if err != nil || !reflect.DeepEqual(got.Status, want) {
-					t.Fatalf("level %d, view %d: %+v, %v, want %+v", level, i, got, err, want)
-				}
-				sent += bytes.Count(m.View, []byte("per_user"))
-			}
-			sender.send(newViewEncoder(viewWhole, want))
+	var sender viewSender
+	var received viewHistory
+	sent := 0
+	for i, entries := range []int64{1, 1, 1, 2, 0, 2, 2} {
+		want := jobstatus.Status{Attempt: int64(i)}
+		if entries > 0 {
+			want.States = []jobstatus.OperatorState{{Operator: "per_user", Entries: entries}}
 		}
-		if sent != wantSent {
-			t.Errorf("level %d: the states were sent %d times, want %d", level, sent, wantSent)
+		sender.enqueue = func(m control.Message) {
+			got, err := received.decode(m.View)
+			if err != nil || !reflect.DeepEqual(got.Status, want) {
+				t.Fatalf("view %d: %+v, %v, want %+v", i, got, err, want)
+			}
+			sent += bytes.Count(m.View, []byte("per_user"))
 		}
+		sender.send(newViewEncoder(viewWhole, want))
+	}
+	if sent != 3 {
+		t.Errorf("the states were sent %d times, want 3", sent)
 	}
 }
 

@@ -444,15 +444,7 @@ func (dep *Deployment) Run(ctx context.Context) error {
 	for i, m := range dep.deploy.Members {
 		if conn := dep.conns[m.ID]; conn != nil {
 			g.Go(func() error {
-				// record.Watermark.Leads, internal headers and record.Record.Dated are optional parts of
-				// the link's protocol, each of which must be switched on. An older peer would refuse Dated.
-				link := dep.mesh.Link(i, conn)
-				link.SendLeads()
-				link.SendInternalHeaders()
-				if conn.Peer().Level >= peer.LevelDated {
-					link.SendDated()
-				}
-				err := link.Run(ctx)
+				err := dep.mesh.Link(i, conn).Run(ctx)
 				if errors.Is(err, exchange.ErrProtocol) {
 					conn.Refuse(peer.ReasonFrame, err)
 				}

@@ -12,7 +12,6 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// A coordinator of be179e9 never repeats an attempt to find the record behind a merged row.
 func TestAWorkerMergesOnlyIfTheCoordinatorAsks(t *testing.T) {
 	c, err := config.ParseWith("job.yaml", []byte(`{version: 1, job: j, sources: {s: {topic: s, format: json}},
 		operators: {sums: {from: s, key: k, table: true, aggregate: {n: sum(n)}}},
@@ -34,7 +33,7 @@ func TestAWorkerMergesOnlyIfTheCoordinatorAsks(t *testing.T) {
 		t.Errorf("the worker has the error %v, and Unmerged is %v", err, dep.plan.Unmerged)
 	}
 
-	// That release has another plan version too, so its instances share no attempt with these.
+	// Instances with different plan versions share no attempt.
 	dep.deploy.Plan = plans.DigestInVersion(3)(plan, c.Graph)
 	if err := dep.makePlan(); !errors.As(err, new(*failure.OtherPipelineError)) {
 		t.Errorf("got %v for the digest of plan version 3", err)

@@ -31,8 +31,6 @@ type Export struct {
 	CacheBytes int64
 	// Progress may be nil.
 	Progress Progress
-	// NoInFlight refuses a checkpoint that has in-flight records, with ErrInFlight.
-	NoInFlight bool
 }
 
 // Run makes a savepoint of a checkpoint. It fails with checkpoint.ErrNotFound if the checkpoint is
@@ -95,9 +93,6 @@ func (e *export) savepoint(ctx context.Context, name string, ref checkpoint.Ref)
 	}
 	if m.Repair.In(checkpoint.Replaying, checkpoint.Correcting) {
 		return nil, errRepairing
-	}
-	if e.NoInFlight && len(m.InFlight) > 0 {
-		return nil, fmt.Errorf("checkpoint %d: %w", m.Checkpoint, ErrInFlight)
 	}
 	digest, err := stored.WitnessOf(m, ref.Location)
 	if err != nil {

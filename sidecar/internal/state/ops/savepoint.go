@@ -18,12 +18,6 @@ import (
 // the number of its entries so far.
 type Progress func(operator string, entries int64)
 
-// ErrInFlight is returned by CreateAlignedSavepoint if the checkpoint has in-flight records. That
-// function is for savepoints that an older release must restore, which cannot read such records.
-var ErrInFlight = errors.New(
-	"the checkpoint has in-flight records, and the running version of Weir could not restore a savepoint with them: " +
-		"try again when the job has caught up, and with call when its service is answering")
-
 // ErrReservedName means that the name of a savepoint has the form of a scheduled or automatic one.
 var ErrReservedName = errors.New("names of this form are reserved for scheduled and automatic savepoints, " +
 	"which the job deletes; choose another name")
@@ -36,20 +30,6 @@ const savepointTries = 10
 // transactions, it is the newest in the store. If the job deletes the checkpoint before it is
 // pinned, a newer one is used.
 func CreateSavepoint(ctx context.Context, s settings.Settings, name string, p Progress) (*checkpoint.Saved, error) {
-	return createSavepoint(ctx, s, name, Export{Progress: p})
-}
-
-// CreateAlignedSavepoint creates a savepoint. It fails with ErrInFlight if the checkpoint has
-// in-flight records.
-func CreateAlignedSavepoint(
-	ctx context.Context, s settings.Settings, name string, p Progress,
-) (*checkpoint.Saved, error) {
-	return createSavepoint(ctx, s, name, Export{Progress: p, NoInFlight: true})
-}
-
-// createSavepoint exports the last committed checkpoint, and tries a newer one if the job deletes
-// that first. The caller sets only Progress and NoInFlight in export.
-func createSavepoint(ctx context.Context, s settings.Settings, name string, export Export) (*checkpoint.Saved, error) {
 	if checkpoint.IsScheduled(name) || checkpoint.IsAutomatic(name) {
 		return nil, fmt.Errorf("savepoint %s: %w", name, ErrReservedName)
 	}
@@ -62,7 +42,7 @@ func createSavepoint(ctx context.Context, s settings.Settings, name string, expo
 	if _, err := catalog.SweepSavepoints(ctx, time.Now()); err != nil {
 		return nil, fmt.Errorf("removing the files of unfinished savepoints: %w", err)
 	}
-	export.Settings, export.From, export.To, export.CacheBytes = &s, catalog, catalog, stored.WalkCache
+	export := Export{Settings: &s, From: catalog, To: catalog, CacheBytes: stored.WalkCache, Progress: p}
 	for try := 1; ; try++ {
 		var saved *checkpoint.Saved
 		ref, err := lastCommitted(ctx, &s, catalog)

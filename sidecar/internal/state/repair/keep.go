@@ -67,9 +67,7 @@ func (j *Job) Keep(plan *Rebuild, request *checkpoint.Rebuild) error {
 	if err := j.checkKept(d); err != nil {
 		return j.withOpenWindow(err, plan.Scope)
 	}
-	// KeepsRekeying is true if an operator is kept only because it gives a table the key by which a
-	// kept join reads it. The running job must then report at least SharedLookupVersion.
-	plan.KeptSteps, plan.KeepsSharedLookup = d.Owners, d.KeepsRekeying
+	plan.KeptSteps = d.Owners
 	err := j.requirePause(plan, request, d.SharesState(now))
 	if refusal, found := errors.AsType[*RefusedError](err); found {
 		return &KeepError{RefusedError: refusal, Cause: CannotPause}

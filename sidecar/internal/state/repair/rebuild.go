@@ -97,19 +97,7 @@ type Rebuild struct {
 	// Unfinished is true if the job must pause first, because its last checkpoint may hold results
 	// that are due and not yet written; see checkPause.
 	Unfinished bool
-	// KeepsSharedLookup is true if a kept query has a lookup in a table that a replayed query reads
-	// too, and an operator gives that table another key first (topology.Division.KeepsRekeying). The
-	// running job must then report at least SharedLookupVersion.
-	KeepsSharedLookup bool
 }
-
-// SharedLookupVersion is the RepairVersion in the status of a job whose release of Weir can carry
-// out a rebuild with KeepsSharedLookup. The command refuses such a rebuild for an older job. Lower
-// numbers are also versions of the stored repair record, but this one only marks the ability.
-const SharedLookupVersion = checkpoint.SelectiveRecordVersion + 1
-
-// AllowanceVersion is the RepairVersion of a job whose release of Weir can count late records.
-const AllowanceVersion = SharedLookupVersion + 1
 
 // AllowanceOf returns the allowance for late records that a job has, or nil. w may be nil.
 func AllowanceOf(w *checkpoint.Written) *allowance.Allowance {

@@ -53,8 +53,6 @@ func TestAStreamOfALoadingViewCanConnectAgain(t *testing.T) {
 	in := newJob(t).instance()
 	for _, c := range []struct{ query, header, value, want string }{
 		{"timeout=0", "User-Agent", "Mozilla/5.0", "200 retry: 1000\n\nevent: refused\ndata: {\"reason\":\"loading\""},
-		{"timeout=0", "User-Agent", "Go-http-client/1.1", `503 {"reason":"loading"`},
-		{"timeout=0", "Content-Type", "application/json", `503 {"reason":"loading"`},
 		{"timeout=1m", viewhttp.FailoverHeader, "1", `503 {"reason":"loading"`},
 		{"m=1", "User-Agent", "Mozilla/5.0", `400 {"reason":"bad_request"`},
 	} {

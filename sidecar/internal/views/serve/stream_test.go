@@ -38,7 +38,6 @@ func (c *client) connect(in *instance) {
 	c.body.Close()
 	r, _ := http.NewRequest(http.MethodGet, in.url+"/v?"+c.filter, nil)
 	r.Header.Set("Accept", viewhttp.EventStream)
-	r.Header.Set("User-Agent", "Mozilla/5.0")
 	r.Header.Set("Last-Event-ID", c.id)
 	response, err := (&http.Client{Timeout: 2 * time.Minute}).Do(r)
 	if err != nil {

@@ -12,11 +12,11 @@ import (
 	"github.com/weirstream/weir/tests/history"
 )
 
-// released is the last release whose chart kept each pipeline in a ConfigMap.
-const released = "be179e9"
+// released is the release from which a cluster can roll.
+const released = "34b37b9"
 
-// testReleased upgrades a release of the earlier chart, and keeps its values. It changes only the
-// chart at first, and then the image.
+// testReleased upgrades a release of the earlier chart, and keeps its values. It changes the chart
+// and a file in a ConfigMap at first, and then the image.
 func testReleased(n *namespace, workload string, replicas int, mode string) {
 	j := newJob(n)
 	pipeline := write(n.t, "pipeline.yaml",
@@ -29,7 +29,8 @@ func testReleased(n *namespace, workload string, replicas int, mode string) {
 		"--set", fmt.Sprintf("%s,replicas=%d,%s,image=%s", mode, replicas, smallPods, releasedImage),
 	}
 	oldChart, chart := filepath.Join(history.Source(released), "deploy/helm/weir"), testrun.File("deploy/helm/weir")
-	n.run(n.helm, append([]string{"install", "orders", oldChart}, values...)...)
+	large := func(line string) string { return "files.large=" + write(n.t, "large", strings.Repeat(line, 30000)) }
+	n.run(n.helm, append([]string{"install", "orders", oldChart, "--set-file", large("a line\n")}, values...)...)
 	j.start(workload, replicas)
 	if workload == deployment {
 		replicas++
@@ -38,7 +39,7 @@ func testReleased(n *namespace, workload string, replicas int, mode string) {
 	}
 
 	configMap, certificate := "configmaps/"+n.pods()[0].configMap(), n.certificate()
-	n.run(n.helm, "upgrade", "orders", chart, "--reuse-values")
+	n.run(n.helm, "upgrade", "orders", chart, "--reuse-values", "--set-file", large("another\n"))
 	if err := n.get(configMap, nil); err != nil {
 		n.t.Errorf("the old pods have lost their pipeline: %v", err)
 	}

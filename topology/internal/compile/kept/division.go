@@ -24,10 +24,6 @@ type Division struct {
 	Topics []string
 	// Owners are the sources and operators whose steps restore the former state.
 	Owners []string
-	// KeepsRekeying is true if Owners has an operator only because it gives a table the key by
-	// which a kept join reads it; see rekeysForKeptReaders. Such a rebuild needs a running job that
-	// reports at least the version repair.SharedLookupVersion.
-	KeepsRekeying bool
 }
 
 // Divide returns the division of b for the kept topics. incomplete names the sources whose old
@@ -44,7 +40,7 @@ func Divide(b *blueprint.Blueprint, topics, incomplete []string) Division {
 	}
 	for _, o := range b.Graph().Operators {
 		if !d.Keeps(o.Name) && d.rekeysForKeptReaders(b, &o) {
-			d.Owners, d.KeepsRekeying = append(d.Owners, o.Name), true
+			d.Owners = append(d.Owners, o.Name)
 		}
 	}
 	slices.Sort(d.Owners)
