@@ -40,7 +40,7 @@ type azureSection struct {
 func (c *Config) validateClouds(check checker) {
 	locations := []string{c.Checkpoint.Store, c.Savepoints.Store}
 	for _, s := range c.Spec.Sinks {
-		locations = append(locations, s.Files.Get("path").Text)
+		locations = append(locations, s.Section("files").Get("path").Text)
 	}
 	var usesGoogle bool
 	var azureAccounts []string

@@ -11,7 +11,7 @@ func (c *Config) validateFiles(check checker) {
 		s3Checked = true
 	}
 	for _, s := range c.Spec.Sinks {
-		place := Checkpoint{Store: s.Files.Get("path").Text}
+		place := Checkpoint{Store: s.Section("files").Get("path").Text}
 		if place.Store != "" && place.validateLocation(check, "sinks."+s.Name+".files.path") && !s3Checked {
 			c.Checkpoint.S3.validate(check)
 			s3Checked = true

@@ -37,7 +37,8 @@ INSERT INTO lake (b) SELECT b FROM t;`), nil)
 		t.Fatal(err)
 	}
 
-	got := describeColumn(&schema.Type{Kind: schema.Record, Fields: c.Graph.Sinks[0].Files.Fields})
+	fields := topology.DestinationOf(&c.Graph.Sinks[0]).Files.Fields
+	got := describeColumn(&schema.Type{Kind: schema.Record, Fields: fields})
 	want := `record[a:list[record[x, "y):decimal t:local_timestamp]] m:map[list[date]] ` +
 		`j:any b:bool f:float z:timestamp]`
 	if got != want {
@@ -57,7 +58,7 @@ INSERT INTO lake SELECT * FROM t;`), nil)
 
 	const ofRelease = `{"sources":[],"operators":[],"sinks":[]}`
 	for stored, want := range map[string][4]int{"": {3, 6, 6, 9}, ofRelease: {3, 3, 3, 3}} {
-		f := topology.GraphFor(c.Graph, []byte(stored)).Sinks[0].Files.Fields
+		f := topology.DestinationOf(&topology.GraphFor(c.Graph, []byte(stored)).Sinks[0]).Files.Fields
 		if got := [4]int{f[0].Type.Scale, f[1].Type.Scale, f[2].Type.Scale, f[3].Type.Element.Scale}; got != want {
 			t.Errorf("after the plan %q, the columns have %v digits, want %v", stored, got, want)
 		}
@@ -75,7 +76,7 @@ operators:
 sinks: {`+filesSink("rows", `fields: {own: "decimal(9,2)"}`)+`}`).Graph
 
 	var rounded []string
-	for _, f := range g.Sinks[0].Files.Fields {
+	for _, f := range topology.DestinationOf(&g.Sinks[0]).Files.Fields {
 		if f.Type.Quotient {
 			rounded = append(rounded, f.Name)
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
 )
 
 func filesSink(sink, keys string) string {
@@ -22,7 +23,7 @@ func TestFilesHaveTypedColumnsAndAreNotStored(t *testing.T) {
 		Replace
 	text := declare(withSinks(filesSink("large", keys)))
 	g := parse(t, text).Graph
-	got := g.ReadingBack()[0].Files
+	got := topology.DestinationOf(g.ReadingBack()[0]).Files
 	var columns [][3]int
 	for _, f := range got.Fields {
 		columns = append(columns, [3]int{int(f.Type.Kind), f.Type.Precision, f.Type.Scale})

@@ -339,7 +339,7 @@ func (d *document) sink(it verb.Arg) topology.SinkSpec {
 	}
 	for _, k := range d.verbs.DestinationKinds() {
 		if section := it.Get(k.Name); section.Given() {
-			s.SetSection(section)
+			s.Sections = append(s.Sections, section)
 		}
 	}
 	return s

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
+	"github.com/weirstream/weir/topology"
 )
 
 const postgresURL = `url: "postgres://u:HUSH@127.0.0.1:1/shop"`
@@ -31,10 +33,14 @@ func postgresSink(sink, postgres string) string {
 	return fmt.Sprintf("out: {topic: o, %s, postgres: {%s, %s}}", sink, postgresURL, postgres)
 }
 
+func tableOf(g *topology.Graph) *sqltable.Spec {
+	return topology.DestinationOf(g.ReadingBack()[0]).Table
+}
+
 func TestAPostgresSinkHasTypedColumnsAndIsNotStored(t *testing.T) {
 	text := withSinks(postgresSink("from: sums", "table: shop.Totals, key: [id], create: true"))
 	g := parse(t, text).Graph
-	got := g.ReadingBack()[0].Postgres
+	got := tableOf(g)
 	if got.Table.String() != `"shop"."Totals"` || !got.Create || got.Open ||
 		got.Key[0].Type.Kind != schema.Int || len(got.Fields) != 1 || got.Fields[0].Type.Kind != schema.Decimal {
 		t.Errorf("the target is %+v", got)
@@ -50,7 +56,7 @@ func TestAPostgresSinkHasTypedColumnsAndIsNotStored(t *testing.T) {
 
 func TestThePartsOfAKeyHaveTypesInPostgres(t *testing.T) {
 	for _, sink := range []string{"from: pairs", `from: sums, key: "[id, total]"`} {
-		key := parse(t, withSinks(postgresSink(sink, "table: t, key: [a, b]"))).Graph.ReadingBack()[0].Postgres.Key
+		key := tableOf(parse(t, withSinks(postgresSink(sink, "table: t, key: [a, b]"))).Graph).Key
 		if key[0].Type.Kind != schema.Int || key[1].Type.Kind != schema.Decimal {
 			t.Errorf("%s: got %v and %v", sink, key[0].Type, key[1].Type)
 		}
@@ -59,8 +65,7 @@ func TestThePartsOfAKeyHaveTypesInPostgres(t *testing.T) {
 
 func TestPostgresLeavesOutFieldsOnlyIfAllSourcesDeclareTheirs(t *testing.T) {
 	for from, want := range map[string]bool{"in": true, "large": true, "open": false, "[in, open]": false, "sums": false} {
-		if got := parse(t, withSinks(postgresSink("from: "+from, "table: t"))).
-			Graph.ReadingBack()[0].Postgres; got.Declared != want {
+		if got := tableOf(parse(t, withSinks(postgresSink("from: "+from, "table: t"))).Graph); got.Declared != want {
 			t.Errorf("from %s: got %t", from, got.Declared)
 		}
 	}
@@ -70,7 +75,7 @@ func TestOnlyAComputedStringIsNeverAJSONKey(t *testing.T) {
 	for sink, want := range map[string]bool{
 		"from: in": false, "from: rows": false, `from: in, key: "string(id)"`: true, `from: open, key: nested`: false,
 	} {
-		got := parse(t, withSinks(postgresSink(sink, "table: t, key: k"))).Graph.ReadingBack()[0].Postgres
+		got := tableOf(parse(t, withSinks(postgresSink(sink, "table: t, key: k"))).Graph)
 		if got.TextKey != want {
 			t.Errorf("%s: got %t", sink, got.TextKey)
 		}
@@ -79,7 +84,7 @@ func TestOnlyAComputedStringIsNeverAJSONKey(t *testing.T) {
 
 func TestAKeyOfSeveralPartsFitsAColumnOfItsOwn(t *testing.T) {
 	sink := postgresSink(`from: in, key: "[id, id]"`, "table: t, key: k, fields: {k: string}")
-	if got := parse(t, withSinks(sink)).Graph.ReadingBack()[0].Postgres; len(got.Key) != 1 {
+	if got := tableOf(parse(t, withSinks(sink)).Graph); len(got.Key) != 1 {
 		t.Errorf("the key is %v", got.Key)
 	}
 }

@@ -43,7 +43,7 @@ func TestDoNothingMakesASinkThatOnlyInserts(t *testing.T) {
 			t.Fatalf("%+v: %v", c, err)
 		}
 		sink := &conf.Graph.Sinks[0]
-		if !sink.Postgres.KeepsRows || topology.UseOf(conf.Graph, sink.Topic).Upserts {
+		if !topology.DestinationOf(sink).Table.KeepsRows || topology.UseOf(conf.Graph, sink.Topic).Upserts {
 			t.Errorf("%+v: the sink upserts, or its topic holds upserts", c)
 		}
 	}
@@ -79,7 +79,7 @@ func TestDoDeduplicateIsTheWayOnForChangingRows(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if conf.Graph.Sinks[0].Postgres.KeepsRows {
+	if topology.DestinationOf(&conf.Graph.Sinks[0]).Table.KeepsRows {
 		t.Error("the sink does not upsert")
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/topology"
 )
 
 const destinationsScript = `SET 'pipeline.name' = 'shop';
@@ -29,7 +30,7 @@ func TestAScriptAsksForSuccessFiles(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if f := c.Graph.Sinks[1].Files; fmt.Sprint(f.SuccessFile, " ", f.SuccessAfter) != want {
+		if f := topology.DestinationOf(&c.Graph.Sinks[1]).Files; fmt.Sprint(f.SuccessFile, " ", f.SuccessAfter) != want {
 			t.Errorf("got %+v, want %s", f, want)
 		}
 	}
@@ -41,12 +42,11 @@ func TestAScriptReachesDestinations(t *testing.T) {
 		t.Fatal(err)
 	}
 	sinks := c.Graph.Sinks
-	if db := sinks[0].Postgres; db.URL.Reveal() != "postgresql://127.0.0.1:1/shop?user=u&password=HUSH%20%26%40" ||
-		db.Key[0].Name != "s" || !db.TextKey || sinks[0].Topic != "own" {
-		t.Errorf("the table is %+v at %s", db, db.URL.Reveal())
+	if db := topology.DestinationOf(&sinks[0]).Table; db.Key[0].Name != "s" || !db.TextKey || sinks[0].Topic != "own" {
+		t.Errorf("the table is %+v", db)
 	}
-	if f := sinks[1].Files; f.Path != "s3://lake/a" || f.RollSize != 2<<20 || f.RollEvery != time.Minute ||
-		f.PartitionBy[0] != "s" ||
+	if f := topology.DestinationOf(&sinks[1]).Files; f.Path != "s3://lake/a" || f.RollSize != 2<<20 ||
+		f.RollEvery != time.Minute || f.PartitionBy[0] != "s" ||
 		len(f.InPath) != 1 || f.Fields[0].Type.Precision != 22 || sinks[1].Topic != "shop-lake" ||
 		sinks[2].Topic != "shop-lake" {
 		t.Errorf("the files are %+v", f)
@@ -87,7 +87,7 @@ INSERT INTO db SELECT CAST(ts AS DATE), MIN(ts), MAX(ts) FROM t GROUP BY CAST(ts
 	if err != nil {
 		t.Fatal(err)
 	}
-	db := c.Graph.Sinks[0].Postgres
+	db := topology.DestinationOf(&c.Graph.Sinks[0]).Table
 	got := [3]schema.Kind{db.Key[0].Type.Kind, db.Fields[1].Type.Kind, db.Fields[2].Type.Kind}
 	if got != [3]schema.Kind{schema.Date, schema.LocalTimestamp, schema.Timestamp} {
 		t.Errorf("the kinds are %v", got)

@@ -38,8 +38,8 @@ func newDeliverBench(t *testing.T, e *kafkatest.Endpoint) *deliverBench {
 func (b *deliverBench) graph(sink string, deliver bool) *topology.Graph {
 	spec := topology.SinkSpec{Name: sink, Topic: b.copies, From: []string{"src"}}
 	if deliver {
-		spec.Deliver = verb.Arg{
-			Name: "deliver", Items: []verb.Arg{{Name: "url", Text: b.service.URL}, {Name: "timeout", Text: "10m"}},
+		spec.Sections = []verb.Arg{
+			{Name: "deliver", Items: []verb.Arg{{Name: "url", Text: b.service.URL}, {Name: "timeout", Text: "10m"}}},
 		}
 	}
 	graph, faults := topology.Compile(topology.Spec{

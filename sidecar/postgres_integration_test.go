@@ -43,7 +43,7 @@ func (b *postgresBench) writeTo(url string, more ...verb.Arg) {
 	sink := topology.SinkSpec{Name: "copies", Topic: b.copies, From: []string{"rows"}}
 	if url != "" {
 		keys := []verb.Arg{{Name: "url", Text: url}, {Name: "table", Text: "t"}, {Name: "create", Text: "true"}}
-		sink.Postgres = verb.Arg{Name: "postgres", Items: append(keys, more...)}
+		sink.Sections = []verb.Arg{{Name: "postgres", Items: append(keys, more...)}}
 	}
 	graph, faults := topology.Compile(topology.Spec{
 		Job: b.settings.Job, Sources: []topology.SourceSpec{{Name: "src", Topic: b.in, Format: "string"}},

@@ -37,6 +37,5 @@ func needsOnlyLastRecords(g *dag.Graph, stream string) bool {
 // upsertsByKafkaKey reports whether each record of k replaces the previous one with its Kafka key. A
 // destination may take its key from columns, in which two such records can differ.
 func upsertsByKafkaKey(g *dag.Graph, k *dag.SinkNode) bool {
-	_, destination := dag.DestinationOf(k)
-	return destination == nil && k.Route == nil && g.WritesRows(k)
+	return k.Destination == nil && k.Route == nil && g.WritesRows(k)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/destinations/service"
 	"github.com/weirstream/weir/topology/internal/verbs/lookup"
 )
 
@@ -31,8 +32,8 @@ func (g *Graph) Services() (services []Service) {
 	for _, s := range inner.Sinks {
 		// A sink's service need not accept a request without records, so the probe only tests that it
 		// can be reached.
-		if s.Deliver != nil {
-			services = append(services, Service{Name: s.Name + stepname.Deliver, Probe: s.Deliver.Endpoint.Reach})
+		if to, ok := s.Destination.(service.Compiled); ok {
+			services = append(services, Service{Name: s.Name + stepname.Deliver, Probe: to.Endpoint.Reach})
 		}
 	}
 	return services

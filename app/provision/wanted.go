@@ -136,7 +136,7 @@ func holdsOnlyTables(g *topology.Graph, topic string, upserts []string) bool {
 		// A sink appends if it gets a stream and declares no primary key. No later record then
 		// replaces an earlier one.
 		appends := slices.ContainsFunc(s.Inputs, isStream) && !slices.Contains(upserts, s.Name)
-		needsEveryRecord := s.Deliver != nil || appends || topology.DestinationOf(&s).AppendsTo != ""
+		needsEveryRecord := s.Delivers() || appends || topology.DestinationOf(&s).AppendsTo != ""
 		if s.Writes(topic) && needsEveryRecord && !isUpserted(g, topic) {
 			return false
 		}

@@ -151,7 +151,7 @@ func (r *Rebuild) findRisks(plan *repair.Rebuild) {
 	for _, sink := range g.ReadingBack() {
 		// These sinks deliver what their topic gets. The replay writes nothing to a kept topic or
 		// to an existing append topic.
-		isCode := sink.Deliver != nil || sink.Destination != nil
+		isCode := sink.Delivers() || sink.DestinationKey == "destination"
 		if isCode && !slices.Contains(r.Appends, sink.Topic) && !slices.Contains(plan.Kept, sink.Topic) {
 			r.addRisk(repair.Deliveries, "sink %s delivers the rebuilt results to its destination", sink.Name)
 		}

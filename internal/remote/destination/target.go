@@ -47,6 +47,8 @@ type Target struct {
 	// Open must then also implement KeyMerger, Retirer and sqltable.Redriver, because callers
 	// assert those types.
 	Table *sqltable.Spec
+	// Files is nil unless the destination is a directory of files.
+	Files *files.Target
 
 	// Probe returns an error if this instance gets no answer from the destination. It may be nil.
 	Probe func(context.Context) error

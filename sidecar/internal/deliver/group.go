@@ -86,8 +86,8 @@ func NewGroup(
 	// sink goes on where the previous one has ended, so that small topics are spread too.
 	next := 0
 	for _, sink := range s.Graph.ReadingBack() {
-		// sink.Deliver is set for a service. Any other destination needs the partition counts.
-		if sink.Deliver == nil && partitions == nil {
+		// Any destination but a service needs the partition counts.
+		if !sink.Delivers() && partitions == nil {
 			continue
 		}
 		r, all, first := newReader(s, sink, g.targetOf(s, catalog, sink)), cursors, 0
@@ -132,7 +132,7 @@ func (g *Group) targetOf(s *settings.Settings, catalog *checkpoint.Catalog, sink
 	if counted, ok := t.to.(interface{ Calls() *service.Stats }); ok {
 		t.calls = counted.Calls()
 	}
-	if sink.Deliver != nil {
+	if sink.Delivers() {
 		t.acknowledged = g.acknowledged
 	}
 	if s.ExactlyOnce() {

@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/app/query"
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
 )
 
 // The expected bytes follow from the specifications of Avro and IEEE 754.
@@ -140,7 +141,8 @@ func TestCSVFilesHaveTheColumnsOfTheirTable(t *testing.T) {
 	must(t, err)
 
 	sink := c.Graph.Sinks[0]
-	row, err := sink.Files.NewRowEncoder(sink.Files.Fields)([]byte(`{"b":null,"p":"x","z":1}`))
+	target := topology.DestinationOf(&sink).Files
+	row, err := target.NewRowEncoder(target.Fields)([]byte(`{"b":null,"p":"x","z":1}`))
 	if string(row) != "1;none" || err != nil || sink.Topic != "shop-b" {
 		t.Errorf("topic %s has the row %q, with the error %v", sink.Topic, row, err)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/remote/files"
+	"github.com/weirstream/weir/topology"
 )
 
 // compileTarget compiles a sink from "MAP; FILES". With fields: in place of a map, the sink writes
@@ -24,7 +25,7 @@ func compileTarget(t *testing.T, dir, text string) *files.Target {
 operators: {step: {from: in, %s}}, sinks: {out: {from: step, topic: t, files: {path: "file://%s", %s}}}}`,
 		fields, step, dir, keys), nil)
 	must(t, err)
-	return c.Graph.Sinks[0].Files
+	return topology.DestinationOf(&c.Graph.Sinks[0]).Files
 }
 
 // changedRig returns a writer whose sink was changed at offset 1.

@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/internal/instance/status"
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
+	"github.com/weirstream/weir/topology"
 )
 
 // A destination, such as a database or a directory of files, is fed from an output topic. Each
@@ -96,13 +97,14 @@ func (d destinationNoter) noteLayouts(ctx context.Context) error {
 	// has looked up all topics that the job writes.
 	written := d.layout.Outputs
 	for _, sink := range graphOf(d.settings, d.layout.Plan).ReadingBack() {
-		if sink.Files == nil {
+		target := topology.DestinationOf(sink).Files
+		if target == nil {
 			continue
 		}
 
 		topic := written[slices.IndexFunc(written, func(t checkpoint.Topic) bool { return t.Topic == sink.Topic })]
 		period := files.Period{
-			Topic: topic.Topic, TopicID: topic.ID, Layout: sink.Files.Layout(), Mixed: d.hasInFlight,
+			Topic: topic.Topic, TopicID: topic.ID, Layout: target.Layout(), Mixed: d.hasInFlight,
 		}
 		extents := func() ([]kafka.Extent, error) { return d.extents(ctx, topic) }
 		if err := layouts.Of(d.catalog).Begin(ctx, period, extents); err != nil {

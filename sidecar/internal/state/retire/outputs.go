@@ -85,7 +85,7 @@ func (p *Plan) addOutput(ctx context.Context, name string) (stays bool, _ error)
 	// These sinks read their own topic to feed an external system. One that posts the records to a
 	// service (Deliver) gets no item in the list.
 	for _, sink := range p.settings.Graph.ReadingBack() {
-		if sink.Topic == name && sink.Deliver == nil {
+		if sink.Topic == name && !sink.Delivers() {
 			err = errors.Join(err, p.addDestination(ctx, sink, at, stays))
 		}
 	}

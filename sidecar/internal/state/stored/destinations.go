@@ -10,7 +10,7 @@ import (
 // DestinationTopics returns the topics whose destinations store their own cursors.
 func DestinationTopics(g *topology.Graph) (topics []string) {
 	for _, sink := range g.ReadingBack() {
-		if sink.Deliver == nil {
+		if !sink.Delivers() {
 			topics = append(topics, sink.Topic)
 		}
 	}
@@ -25,7 +25,7 @@ const DestinationNotes = "destinations"
 func AbandonedTopics(before, now *topology.Graph) (warnings []topology.Change) {
 	for _, sink := range before.ReadingBack() {
 		continues := func(is *topology.SinkNode) bool {
-			return is.Topic == sink.Topic && (is.Deliver == nil) == (sink.Deliver == nil)
+			return is.Topic == sink.Topic && is.Delivers() == sink.Delivers()
 		}
 		if !slices.ContainsFunc(now.ReadingBack(), continues) {
 			warnings = append(warnings, topology.Change{

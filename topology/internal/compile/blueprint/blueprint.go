@@ -268,7 +268,7 @@ func Of(g *dag.Graph) *Blueprint {
 	for i := range g.Sinks {
 		s := &g.Sinks[i]
 		b.Sinks = append(b.Sinks, SinkBlueprint{
-			s.Name, s.TopicLabel(), s.From, s.FormatName(), s.Deliver != nil, tableKey(s), s.Route != nil,
+			s.Name, s.TopicLabel(), s.From, s.FormatName(), s.Delivers(), tableKey(s), s.Route != nil,
 		})
 		if slices.Contains(g.Upserts, s.Name) {
 			b.upsertTopics = dag.AppendNew(b.upsertTopics, s.Topic)

@@ -32,7 +32,7 @@ func (c *compilation) destination(path string, s written.SinkSpec, sink *dag.Sin
 		given = args.Check(compiler.Errorf, given, c.destinationKeys(k))
 		c.checkOnlyDestination(compiler.Errorf, given, k.Name, sink)
 
-		dag.SetDestination(sink, k.Name, k.Compile(compiler, given, c.describeSink(sink, valid)))
+		sink.Destination, sink.DestinationKey = k.Compile(compiler, given, c.describeSink(sink, valid)), k.Name
 		if omits && !k.AllowsOmit {
 			c.fault(path+".omit", "cannot stand beside %s; remove the fields with a map", k.Name)
 		}
@@ -55,7 +55,7 @@ func (c *compilation) destinationKeys(k kind.Kind) []verb.Property {
 // the name of the section given, such as postgres. ReadingBack lists the sinks so far that have a
 // destination.
 func (c *compilation) checkOnlyDestination(errorf args.Errorf, given verb.Arg, key string, sink *dag.SinkNode) {
-	if other, _ := dag.DestinationOf(sink); other != "" {
+	if other := sink.DestinationKey; other != "" {
 		errorf(given, "a sink has one destination; move %s or %s to a second sink with its own topic", other, key)
 	}
 
@@ -82,8 +82,7 @@ func (c *compilation) destinationCompiler() *kind.Compiler {
 	}
 
 	for _, s := range c.graph.ReadingBack() {
-		_, compiled := dag.DestinationOf(s)
-		compiler.Earlier = append(compiler.Earlier, kind.OfSink{Sink: s.Name, Compiled: compiled})
+		compiler.Earlier = append(compiler.Earlier, kind.OfSink{Sink: s.Name, Compiled: s.Destination})
 	}
 	return compiler
 }
@@ -97,8 +96,7 @@ func (c *compilation) checkWritersOfDestinations() {
 	}
 
 	for _, reader := range c.graph.ReadingBack() {
-		_, compiled := dag.DestinationOf(reader)
-		checker, checks := compiled.(kind.WriterChecker)
+		checker, checks := reader.Destination.(kind.WriterChecker)
 		for i := range c.graph.Sinks {
 			if writer := &c.graph.Sinks[i]; checks && writer.Topic == reader.Topic {
 				// The pipeline has no errors so far, so the writer is valid.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/remote/custom"
+	"github.com/weirstream/weir/internal/remote/destination"
 	"github.com/weirstream/weir/topology/internal/destinations"
 	"github.com/weirstream/weir/topology/internal/destinations/kind"
 )
@@ -47,7 +48,7 @@ func (r *Registry) Destinations() []custom.Kind {
 func (g *Graph) ReadingBack() (sinks []*SinkNode) {
 	for i := range g.Sinks {
 		s := &g.Sinks[i]
-		if key, _ := DestinationOf(s); key != "" {
+		if s.Destination != nil {
 			sinks = append(sinks, s)
 		}
 	}
@@ -71,10 +72,30 @@ func RegistryWithKind(k kind.Kind) *Registry { return &Registry{kinds: []kind.Ki
 // the same place. table is empty except for a database. There it has the exact name of the table,
 // followed by the formats of the topic's values and keys.
 func DescribeDestination(s *SinkNode) (place, table string) {
-	place, _ = DestinationOf(s)
+	place = s.DestinationKey
 	if !WritesDatabase(s) {
 		return place, ""
 	}
 	name := TargetOf(s).Table.Table
 	return place + " " + name.Folded().Table, name.String() + " from " + s.FormatName() + "/" + s.Encoding.KeyFormat
 }
+
+// Delivers reports whether the records of the topic of s are posted to a service.
+func (s *SinkNode) Delivers() bool { return s.DestinationKey == "deliver" }
+
+// TargetOf returns the properties of the destination of s. They are zero if s has none.
+func TargetOf(s *SinkNode) destination.Target {
+	if s.Destination == nil {
+		return destination.Target{}
+	}
+
+	target := s.Destination.Describe()
+	target.Key = s.DestinationKey
+	return target
+}
+
+// WritesDatabase reports whether the destination of s is a table of a database.
+func WritesDatabase(s *SinkNode) bool { return TargetOf(s).Table != nil }
+
+// DecodesKeys reports whether the destination of s is a database, or has Target.KeyColumns.
+func DecodesKeys(s *SinkNode) bool { return WritesDatabase(s) || len(TargetOf(s).KeyColumns) > 0 }

@@ -143,6 +143,6 @@ func (g *graph) seesLatePairs(of *dag.OperatorNode) bool {
 		}
 	}
 	return slices.ContainsFunc(g.Sinks, func(k dag.SinkNode) bool {
-		return k.Deliver != nil && slices.ContainsFunc(k.From, isReached)
+		return k.Delivers() && slices.ContainsFunc(k.From, isReached)
 	})
 }

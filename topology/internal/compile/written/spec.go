@@ -134,13 +134,7 @@ type SinkSpec struct {
 	Key string
 	// Format defaults to the format of the stream, or to json for rows.
 	Format string
-	// Deliver holds the keys of DeliverProperty.
-	Deliver verb.Arg
-	// Postgres holds the keys of PostgresProperty.
-	Postgres verb.Arg
-	// Files holds the keys of FilesProperty, and Destination those of DestinationProperty.
-	Files, Destination verb.Arg
-	// Sections holds the section of a destination that has no field above.
+	// Sections has the section that selects a destination, such as postgres. A valid sink has at most one.
 	Sections []verb.Arg
 	// Encoding holds the keys of EncodingProperties.
 	Encoding []verb.Arg
@@ -149,6 +143,9 @@ type SinkSpec struct {
 	// View holds the keys of ViewProperty.
 	View verb.Arg
 }
+
+// Section returns the section of the destination with the given key.
+func (s *SinkSpec) Section(key string) verb.Arg { return verb.Arg{Items: s.Sections}.Get(key) }
 
 // NamedText is an expression, or a type, under a name.
 type NamedText struct {

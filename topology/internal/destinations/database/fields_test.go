@@ -5,11 +5,12 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/remote/destination/sqltable"
+	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/topology/internal/destinations/database"
 )
 
 // tableOf compiles a copy of one column of a type.
-func tableOf(t *testing.T, declared, options string) *sqltable.Spec {
+func tableOf(t *testing.T, declared, options string) *postgres.Target {
 	t.Helper()
 	c, err := config.Parse("job.sql", fmt.Appendf(nil, `SET 'pipeline.name' = 'copy';
 		CREATE TABLE a (c %s) WITH ('connector' = 'kafka', 'topic' = 'a', 'format' = 'json');
@@ -18,7 +19,14 @@ func tableOf(t *testing.T, declared, options string) *sqltable.Spec {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &c.Graph.Sinks[0].Postgres.Spec
+	return c.Graph.Sinks[0].Destination.(database.Postgres).Target
+}
+
+func TestTheLoginOfATableJoinsItsURL(t *testing.T) {
+	url := tableOf(t, "INT", ", 'username' = 'u', 'password' = 'HUSH &@'").URL.Reveal()
+	if want := "postgres://127.0.0.1:1/d?user=u&password=HUSH%20%26%40"; url != want {
+		t.Errorf("got %s, want %s", url, want)
+	}
 }
 
 // More than 6 digits would make create choose a text column.

@@ -70,7 +70,7 @@ func (t Compiled) Describe() destination.Target {
 	}
 
 	return destination.Target{
-		Label: "file", Summary: summary, AppendsTo: t.Path, MemoryBytes: memoryBytes, Batch: batch,
+		Label: "file", Summary: summary, AppendsTo: t.Path, MemoryBytes: memoryBytes, Batch: batch, Files: t.Target,
 		Open: func(env destination.Env) destination.Destination { return env.Files(t.Target) },
 	}
 }

@@ -75,7 +75,7 @@ func (p *planner) sink(k *blueprint.SinkBlueprint, stream string) error {
 	writers := inspect.SinksOfSameTopic(p.now, k.Name)
 	in.replaces = !in.refills && p.hasTable(inspect.WrittenTo(p.before, k.Topic), stream)
 	in.shared = len(writers) > 1 || len(k.From) > 1
-	in.delivered = slices.ContainsFunc(writers, func(s *dag.SinkNode) bool { return s.Deliver != nil })
+	in.delivered = slices.ContainsFunc(writers, func(s *dag.SinkNode) bool { return s.Delivers() })
 	in.served = slices.ContainsFunc(writers, func(s *dag.SinkNode) bool { return s.Served.Given() })
 	// inherit adds the topic's former keys to the scan if it can; see sink_keys.go.
 	in.inherits = !in.refills && p.needsFormerKeys(in) && p.inherit(in)
@@ -122,8 +122,7 @@ func (p *planner) sink(k *blueprint.SinkBlueprint, stream string) error {
 func hasLostRows(before, now *blueprint.Blueprint, k *blueprint.SinkBlueprint) bool {
 	return slices.Contains(before.Recreated, k.Topic) &&
 		slices.ContainsFunc(inspect.SinksOfSameTopic(now, k.Name), func(s *dag.SinkNode) bool {
-			_, destination := dag.DestinationOf(s)
-			return s.Served.Given() || destination == nil && now.Graph().WritesRows(s)
+			return s.Served.Given() || s.Destination == nil && now.Graph().WritesRows(s)
 		})
 }
 

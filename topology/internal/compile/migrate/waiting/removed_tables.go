@@ -100,7 +100,7 @@ func (r *planner) resendRows(owner *decision.Transition) bool {
 		// Deliver is set if the records of the topic are posted to a service, which would get rows a
 		// second time. The other two tests find a topic that several streams write, in which a resent
 		// row could overwrite a newer one of another stream.
-		if k.Deliver != nil || len(k.From) > 1 || len(inspect.SinksOfSameTopic(r.now, k.Name)) > 1 {
+		if k.Delivers() || len(k.From) > 1 || len(inspect.SinksOfSameTopic(r.now, k.Name)) > 1 {
 			warnOfUnsentRows(owner, sinks, k.Topic)
 			return true
 		}
