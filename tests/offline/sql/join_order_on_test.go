@@ -2,12 +2,10 @@ package sql
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 
 	"github.com/weirstream/weir/app/offline"
-	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/topology"
 )
@@ -124,23 +122,5 @@ func TestPruningLetsAJobGainATTLOrAnOrder(t *testing.T) {
 			want := editHalfway(t, rulesOff+script, rulesOff+edited).finish()
 			wantRuleRows(t, editHalfway(t, script, edited).finish(), want)
 		}
-	}
-}
-
-func TestJoinOrderOfOneQuerySurvivesAProgramThatChangesAnother(t *testing.T) {
-	script := pairStatements("CREATE VIEW a AS " + unluckyOrder + "; CREATE VIEW b AS " + unluckyOrder +
-		"; INSERT INTO counted SELECT p, q, COUNT(*) FROM (SELECT * FROM a UNION ALL SELECT * FROM b) v GROUP BY p, q")
-	c, err := config.ParseWith("job.sql", []byte(script), goFunctions(t))
-	must(t, err)
-	spec := c.Spec
-	i := slices.IndexFunc(spec.Operators, func(o topology.OperatorSpec) bool { return o.Name == "b-join-y" })
-	spec.Operators[i].Previously = "renamed"
-
-	graph, faults := topology.Compile(spec)
-	if faults != nil {
-		t.Fatal(faults)
-	}
-	if withFirstJoinsMoved(graph) == graph {
-		t.Error("the first query has lost its other order")
 	}
 }

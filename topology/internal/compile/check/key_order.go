@@ -69,7 +69,6 @@ func (c *compilation) offerKeyOrder() {
 // Pairing is set. The form is unusable if the rule misses a lookup, because the table of a plain
 // broadcast has a size limit. It is also unusable if it would read or write its topics differently.
 func (c *compilation) compileInKeyOrder(form *written.Form) *dag.Graph {
-	// InForm fails if a Go program has changed a part of the spec that the form would replace.
 	spec, ok := written.InForm(c.spec, form)
 	if !ok || !form.KeepsTopics() {
 		return nil

@@ -16,8 +16,6 @@ func (c *compilation) offerMillis() {
 	for _, g := range inAllOrders(c.graph) {
 		g.DigitsMatter = c.spec.InMillis != nil
 	}
-	// InForm fails if there is no such form, or if a Go program has changed a part that it
-	// replaces.
 	spec, ok := written.InForm(c.spec, c.spec.InMillis)
 	if !ok {
 		return

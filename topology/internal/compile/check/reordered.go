@@ -45,8 +45,7 @@ import (
 //	report-join-b.rows <- report-join-b.merge
 
 // offerReordered compiles each alternative join order, and adds its graph to Graph.Reordered. It
-// leaves an order out if that does not compile, or if a Go program has changed the operators that
-// the order would replace.
+// leaves an order out if that does not compile.
 //
 // A new job runs the graph that is marked Preferred. No graph gets that mark while the optimizer is
 // off (NoRules). MovesOn marks an order that moves a join with an ON clause. topology.GraphFor
@@ -70,7 +69,7 @@ func (c *compilation) offerReordered() {
 		// this order joins the dimensions with each other first, FactJoins names the last join of
 		// each fact table. The order is then preferred only if aggregates read those joins, which
 		// AreFreeToRecompute tests; dimensions.go gives the reason.
-		other.Preferred = form.PreferredFor(c.spec) && !spec.NoRules && shortcut.AreFreeToRecompute(other, form.FactJoins)
+		other.Preferred = form.Preferred && !spec.NoRules && shortcut.AreFreeToRecompute(other, form.FactJoins)
 		g.Reordered = append(g.Reordered, other)
 		if other.Preferred && form.FactJoins != nil {
 			explainFactJoins(g, form.FactJoins)

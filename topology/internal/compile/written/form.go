@@ -9,9 +9,8 @@ import (
 // SQL front end attaches each alternative to the Spec as a Form, and package check compiles them
 // all.
 //
-// A Go program may change the Spec in between, as by giving a sink another topic. InForm therefore
-// works like a three-way merge: it applies the differences between Form.Written and Form.Other to
-// the current Spec, and gives up at a conflict.
+// A Spec has more than the script: a pipeline file may add sources, operators and sinks of its own.
+// InForm therefore replaces only the parts in which Form.Written and Form.Other differ.
 
 // Form is another pipeline for the same script, which a job may run in place of the written one.
 type Form struct {
@@ -42,37 +41,22 @@ type Form struct {
 	Declined bool
 }
 
-// InForm returns spec in the form f. ok is false if f is nil, or if a program has changed a part of the
-// script that f would replace.
+// InForm returns spec in the form f. ok is false if f is nil, or would undo a stand-in that a test has
+// put in the place of a source or a lookup.
 func InForm(spec Spec, f *Form) (_ Spec, ok bool) {
 	if f == nil {
 		return spec, false
 	}
 
 	was, is := f.Written, f.Other
-	sources, sourcesOK := replaced(spec.Sources, was.Sources, is.Sources, func(s SourceSpec) string { return s.Name }, nil)
-	sinks, sinksOK := replaced(spec.Sinks, was.Sinks, is.Sinks, func(s SinkSpec) string { return s.Name }, rewired)
+	sources, sourcesOK := replaced(spec.Sources, was.Sources, is.Sources, func(s SourceSpec) string { return s.Name })
 	spec.Operators, ok = replaced(spec.Operators, was.Operators, is.Operators,
-		func(o OperatorSpec) string { return o.Name }, nil)
+		func(o OperatorSpec) string { return o.Name })
+	spec.Sinks, _ = replaced(spec.Sinks, was.Sinks, is.Sinks, func(s SinkSpec) string { return s.Name })
 
-	spec.Sources, spec.Sinks = sources, sinks
-	spec.Places, spec.Names = is.Places, is.Names
+	spec.Sources, spec.Places, spec.Names = sources, is.Places, is.Names
 	spec.Reordering, spec.InMillis, spec.InKeyOrder = is.Reordering, is.InMillis, is.InKeyOrder
-	return spec, ok && sourcesOK && sinksOK
-}
-
-// rewired resolves a conflict for a sink. A Go program may have given the sink another topic, while
-// the other form gives it another input. Both changes can then apply: rewired sets the input and
-// the key of own to those of the other form, and returns true. It returns false if the program has
-// changed the input or the key, if a form lacks the sink, or if the forms differ in more.
-//
-// The parameter own is the current sink, "was" is its written form, and "is" is its other form.
-func rewired(own, was, is *SinkSpec) bool {
-	if was == nil || is == nil || !writeAlike(*was, *is) || !wiredAlike(own, was) {
-		return false
-	}
-	own.From, own.Key = is.From, is.Key
-	return true
+	return spec, ok && sourcesOK
 }
 
 // writeAlike reports whether two forms of a sink differ at most in where they find their rows and
@@ -82,12 +66,10 @@ func writeAlike(a, b SinkSpec) bool {
 	return reflect.DeepEqual(a, b)
 }
 
-// replaced merges three lists by name. The parameter "was" has the elements of the written form,
-// "is" has those of the other form, and list has those of the current Spec. An element that is
-// equal in both forms stays as list has it. Any other is replaced, removed or added, and the order
-// of list is kept. If a Go program has changed such an element too, ok is false, unless merge
-// resolves the conflict. merge may be nil.
-func replaced[T any](list, was, is []T, name func(T) string, merge func(own, was, is *T) bool) (result []T, ok bool) {
+// replaced returns list with the differences between "was", the elements of the written form, and
+// "is", those of the other form. It matches them by name, and keeps the order of list. ok is false if
+// an element that it replaces or removes is not as it was written.
+func replaced[T any](list, was, is []T, name func(T) string) (result []T, ok bool) {
 	find := func(in []T, like T) *T {
 		if i := slices.IndexFunc(in, func(x T) bool { return name(x) == name(like) }); i >= 0 {
 			return &in[i]
@@ -95,17 +77,15 @@ func replaced[T any](list, was, is []T, name func(T) string, merge func(own, was
 		return nil
 	}
 
+	ok = true
 	for _, own := range list {
-		switch before, after := find(was, own), find(is, own); {
-		case reflect.DeepEqual(before, after):
+		before, after := find(was, own), find(is, own)
+		if reflect.DeepEqual(before, after) {
 			result = append(result, own)
-		case merge != nil && merge(&own, before, after):
-			result = append(result, own)
-		// Both the program and the other form have changed the element.
-		case !reflect.DeepEqual(before, &own):
-			return nil, false
-		// Only the other form has changed the element. If that form lacks it, it is dropped.
-		case after != nil:
+			continue
+		}
+		ok = ok && reflect.DeepEqual(before, &own)
+		if after != nil {
 			result = append(result, *after)
 		}
 	}
@@ -114,21 +94,8 @@ func replaced[T any](list, was, is []T, name func(T) string, merge func(own, was
 			result = append(result, added)
 		}
 	}
-	return result, true
+	return result, ok
 }
-
-// PreferredFor reports whether a new job should run f. It should not if a program has changed an
-// operator, or the input or the key of a sink, because Preferred was decided without that change.
-func (f *Form) PreferredFor(spec Spec) bool {
-	isRewired := func(was SinkSpec) bool {
-		return !slices.ContainsFunc(spec.Sinks, func(s SinkSpec) bool { return s.Name == was.Name && wiredAlike(&s, &was) })
-	}
-	return f.Preferred && containsAll(spec.Operators, f.Written.Operators) &&
-		!slices.ContainsFunc(f.Written.Sinks, isRewired)
-}
-
-// wiredAlike reports whether two sinks have the same inputs and the same key.
-func wiredAlike(a, b *SinkSpec) bool { return a.Key == b.Key && slices.Equal(a.From, b.From) }
 
 // KeepsTopics reports whether the other form reads and writes topics as the written one does. Both
 // must have the same sources, in any order, and their sinks may differ only in their inputs and key
