@@ -169,8 +169,8 @@ func TestSizes(t *testing.T) {
 func TestNamesKeepTheirCase(t *testing.T) {
 	c := parse(t, strings.NewReplacer("in:", "In:", "from: in", "from: In").Replace(small)+
 		"operators:\n  Agg: {from: In, key: key, aggregate: {Count: count()}}\n")
-	if c.Spec.Sources[0].Name != "In" || c.Spec.Operators[0].Aggregate[0].Name != "Count" {
-		t.Errorf("names %q and %q", c.Spec.Sources[0].Name, c.Spec.Operators[0].Aggregate[0].Name)
+	if c.Spec.Sources[0].Name != "In" || c.Spec.Operators[0].Arg("aggregate").Items[0].Name != "Count" {
+		t.Errorf("names %q and %q", c.Spec.Sources[0].Name, c.Spec.Operators[0].Arg("aggregate").Items[0].Name)
 	}
 }
 

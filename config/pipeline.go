@@ -323,7 +323,7 @@ func operatorSpec(it verb.Arg) topology.OperatorSpec {
 		if field := common[a.Name]; field != nil {
 			*field = a.Text
 		} else if a.Name != "from" {
-			o.Set(a)
+			o.Args = append(o.Args, a)
 		}
 	}
 	return o

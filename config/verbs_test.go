@@ -97,16 +97,15 @@ func TestAVerbDrivesTheReference(t *testing.T) {
 	}
 }
 
-func TestBuiltInVerbsFillTheFieldsOfTheSpec(t *testing.T) {
-	c, err := Parse("p.yaml",
-		[]byte(`{version: 1, job: j, sources: {in: {topic: a}}, sinks: {out: {from: z, topic: b}}, operators: {
-  x: {from: in, filter: "true"}, y: {from: x, map: key}, z: {from: y, key: key, aggregate: {n: count()}, ttl: 1h}}}`),
-		nil)
-	if err != nil {
-		t.Fatal(err)
+// The description of an operator is part of the stored plan and of the revision.
+func TestTheOrderAndTheEmptyOptionsOfAnOperatorChangeNoPlan(t *testing.T) {
+	planOf := func(keys string) string {
+		return parse(t, `{version: 1, job: j, sources: {in: {topic: a, format: json, time: {disorder: 1s}}},
+  operators: {x: {from: in, key: k, `+keys+`}}, sinks: {out: {from: x, topic: b}}}`).Graph.Blueprint().Text()
 	}
-	if o := c.Spec.Operators; o[0].Filter != "true" || o[1].Map[0].Text != "key" || o[2].Aggregate[0].Name != "n" ||
-		o[2].TTL != "1h" || o[2].Args != nil {
-		t.Errorf("operators: %+v", o)
+	want := planOf("aggregate: {n: count()}, emit: on_checkpoint, ttl: 1h, order: arrival")
+	got := planOf(`order: arrival, ttl: 1h, filter: "", emit: on_checkpoint, map: {}, aggregate: {n: count()}`)
+	if got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }

@@ -12,6 +12,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 	"pgregory.net/rapid"
+
+	"github.com/weirstream/weir/tests/spectest"
 )
 
 // withOperator returns a pipeline whose operator has the given keys, starting on line 8.
@@ -46,7 +48,7 @@ func TestTagsAreRefused(t *testing.T) {
 		`filter: "!deleted"`: "!deleted", "filter: a != 1 && !b": "a != 1 && !b", "filter: !!str deleted": "deleted",
 		"filter: |-\n  !deleted": "!deleted", "filter: &f '! deleted' # !": "! deleted",
 	} {
-		if got := parse(t, withOperator("", keys)).Spec.Operators[0].Filter; got != want {
+		if got := parse(t, withOperator("", keys)).Spec.Operators[0].Arg("filter").Text; got != want {
 			t.Errorf("%s: got %q, want %q", keys, got, want)
 		}
 	}
@@ -57,7 +59,8 @@ func TestMergeKeysAndExtensions(t *testing.T) {
 		"x-top: &top {checkpoint: {keep: 7}}\n<<: *top\n" +
 		withOperator("", "map:\n  a: '1'\n  <<: [*common, *more]\n  b: '6'\n  x-id: '7'")
 	c := parse(t, text)
-	if got := fmt.Sprint(c.Spec.Operators[0].Map, c.Checkpoint.Keep); got != "[{a 1} {c 3} {d 5} {b 6} {x-id 7}] 7" {
+	got, want := c.Spec.Operators[0].Arg("map").Items, spectest.Pairs("a", "1", "c", "3", "d", "5", "b", "6", "x-id", "7")
+	if !reflect.DeepEqual(got, want) || c.Checkpoint.Keep != 7 {
 		t.Errorf("got %s", got)
 	}
 	schema := pipelineSchema(t)

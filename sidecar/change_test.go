@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/consenttest"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/spectest"
 	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/topology"
 )
@@ -23,9 +24,9 @@ func (b *bench) orders(out string, change func(*topology.OperatorSpec, *topology
 		Sources: []topology.SourceSpec{{Name: "orders", Topic: b.in, Format: "json", Fields: []topology.NamedText{
 			{Name: "customer", Text: "string"}, {Name: "amount", Text: "int"}, {Name: "item", Text: "string"}}}},
 		Operators: []topology.OperatorSpec{{Name: "totals", From: []string{"orders"}, Key: "customer",
-			Aggregate: []topology.NamedText{
-				{Name: "orders", Text: "count()"}, {Name: "amount", Text: "sum(amount)"}, {Name: "last", Text: "last(item)"},
-				{Name: "items", Text: "count_distinct(item)"}, {Name: "highest", Text: "max(amount)"}}}},
+			Args: spectest.Aggregate(
+				"orders", "count()", "amount", "sum(amount)", "last", "last(item)",
+				"items", "count_distinct(item)", "highest", "max(amount)")}},
 		Sinks: []topology.SinkSpec{{Name: "out", Topic: out, From: []string{"totals"}, Format: "json"}},
 	}
 	if change != nil {
@@ -113,12 +114,12 @@ func TestAChangedPipelineGoesOn(t *testing.T) {
 
 		b.settings.Graph = b.orders(after, func(o *topology.OperatorSpec, s *topology.Spec) {
 			o.Name, o.Previously, s.Sinks[0].From = "per_customer", "totals", []string{"per_customer"}
-			o.Aggregate = []topology.NamedText{
-				{Name: "highest", Text: "max(amount)"}, {Name: "first", Text: "first(item)"},
-				{Name: "items", Text: "count_distinct(item)"},
-				{Name: "cheap", Text: "count(amount % 2 == 0)"}, {Name: "orders", Text: "count()"},
-				{Name: "amount", Text: "sum(amount)"},
-			}
+			o.Args = spectest.Aggregate(
+				"highest", "max(amount)", "first", "first(item)",
+				"items", "count_distinct(item)",
+				"cheap", "count(amount % 2 == 0)", "orders", "count()",
+				"amount", "sum(amount)",
+			)
 		})
 		b.settings.State.Backend, b.settings.State.Dir, b.settings.Subtasks = statestore.FS, t.TempDir(), 3
 		b.settings.Restore.Savepoint = "v1"
@@ -200,9 +201,8 @@ func TestAChangedPipelineGoesOnFromACheckpoint(t *testing.T) {
 			b.crash()
 			b.settings.Graph = b.orders(out, func(o *topology.OperatorSpec, s *topology.Spec) {
 				rename(o, s)
-				o.Aggregate = append([]topology.NamedText{
-					{Name: "first", Text: "first(item)"}, {Name: "cheap", Text: "count(amount % 2 == 0)"},
-				}, o.Aggregate...)
+				added := spectest.Pairs("first", "first(item)", "cheap", "count(amount % 2 == 0)")
+				o.Args[0].Items = append(added, o.Args[0].Items...)
 			})
 			b.acceptNulls("sums")
 			b.order(300)
@@ -235,9 +235,9 @@ func TestBadChangesAreRefused(t *testing.T) {
 		b.order(100)
 		aggregate := func(name, text string) func(*topology.OperatorSpec, *topology.Spec) {
 			return func(o *topology.OperatorSpec, _ *topology.Spec) {
-				for i := range o.Aggregate {
-					if o.Aggregate[i].Name == name {
-						o.Aggregate[i].Text = text
+				for i := range o.Args[0].Items {
+					if column := &o.Args[0].Items[i]; column.Name == name {
+						column.Text = text
 					}
 				}
 			}
@@ -259,14 +259,15 @@ func TestBadChangesAreRefused(t *testing.T) {
 					"or drop that state; " +
 					"if the new expression yields the same keys, --same-keys=totals@"},
 			"a field gone": {
-				func(o *topology.OperatorSpec, _ *topology.Spec) { o.Aggregate = o.Aggregate[:4] }, "totals.highest: dropped",
+				func(o *topology.OperatorSpec, _ *topology.Spec) { o.Args[0].Items = o.Args[0].Items[:4] },
+				"totals.highest: dropped",
 			},
 			"an operator renamed": {func(o *topology.OperatorSpec, s *topology.Spec) {
 				o.Name, s.Sinks[0].From = "sums", []string{"sums"}
 			},
 				"totals: dropped, it was removed from the pipeline; if it was renamed, add previously: totals"},
 			"an operator without state": {func(o *topology.OperatorSpec, _ *topology.Spec) {
-				o.Aggregate, o.Key, o.Filter = nil, "", "amount > 5"
+				o.Key, o.Args = "", spectest.Filter("amount > 5")
 			},
 				"totals: dropped, it had state keyed by customer and is now stateless"},
 		} {

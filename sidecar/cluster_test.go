@@ -22,6 +22,7 @@ import (
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/ports"
+	"github.com/weirstream/weir/tests/spectest"
 	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/topology"
 )
@@ -422,7 +423,7 @@ func TestAnErrorThatAnOperatorDecidesEndsAllInstances(t *testing.T) {
 		graph, faults := topology.Compile(topology.Spec{
 			Job:       g.settings.Job,
 			Sources:   []topology.SourceSpec{{Name: "src", Topic: g.in, Format: "json"}},
-			Operators: []topology.OperatorSpec{{Name: "some", From: []string{"src"}, Filter: "x > 0"}},
+			Operators: []topology.OperatorSpec{{Name: "some", From: []string{"src"}, Args: spectest.Filter("x > 0")}},
 			Sinks:     []topology.SinkSpec{{Name: "copies", Topic: g.copies, From: []string{"some"}, Format: "json"}},
 		})
 		if len(faults) > 0 {

@@ -15,6 +15,7 @@ import (
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/spectest"
 	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/topology"
 )
@@ -28,7 +29,7 @@ func TestFault37ARecordThatCannotBeProcessedEndsTheJob(t *testing.T) {
 		graph, faults := topology.Compile(topology.Spec{
 			Job:       b.settings.Job,
 			Sources:   []topology.SourceSpec{{Name: "src", Topic: b.in, Format: "json"}},
-			Operators: []topology.OperatorSpec{{Name: "ones", From: []string{"src"}, Filter: "x == 1"}},
+			Operators: []topology.OperatorSpec{{Name: "ones", From: []string{"src"}, Args: spectest.Filter("x == 1")}},
 			Sinks:     []topology.SinkSpec{{Name: "copies", Topic: b.copies, From: []string{"ones"}}},
 		})
 		if len(faults) > 0 {

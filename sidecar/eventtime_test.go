@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/spectest"
 	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/verb"
@@ -29,8 +30,8 @@ func (b *bench) inEventTimeOrder(idle, follow string) *topology.Graph {
 		Operators: []topology.OperatorSpec{{Name: "unique", From: []string{"src"}, Key: "key", Args: []verb.Arg{
 			{Name: "deduplicate", Items: []verb.Arg{{Name: "within", Text: "1ms"}}},
 		}}, {
-			Name: "days", From: []string{"unique"}, Key: "key", Aggregate: []topology.NamedText{{Name: "n", Text: "count()"}},
-			Args: []verb.Arg{{Name: "window", Items: []verb.Arg{{Name: "size", Text: "1d"}}}},
+			Name: "days", From: []string{"unique"}, Key: "key",
+			Args: append(spectest.Aggregate("n", "count()"), verb.Arg{Name: "window", Items: spectest.Pairs("size", "1d")}),
 		}},
 		Sinks: []topology.SinkSpec{
 			{Name: "copies", Topic: b.copies, From: []string{"unique"}},

@@ -9,6 +9,7 @@ import (
 
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/spectest"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -17,10 +18,8 @@ var writeGolden = flag.Bool("write-golden", false,
 
 // everything is an aggregate with each function, over numbers and texts.
 func everything(o *topology.OperatorSpec, _ *topology.Spec) {
-	o.Aggregate = append(o.Aggregate, topology.NamedText{Name: "first", Text: "first(item)"},
-		topology.NamedText{Name: "mean", Text: "avg(amount)"},
-		topology.NamedText{Name: "least", Text: "min(item)"},
-		topology.NamedText{Name: "cheap", Text: "count(amount % 2 == 0)"})
+	o.Args[0].Items = spectest.With(o.Args[0].Items,
+		"first", "first(item)", "mean", "avg(amount)", "least", "min(item)", "cheap", "count(amount % 2 == 0)")
 }
 
 // TestSavepointsOfEachVersion restores a savepoint that was written when its version was made, of

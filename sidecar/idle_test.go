@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/spectest"
 	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/topology"
 )
@@ -149,9 +150,8 @@ func TestAProcessingTimeTTLRunsOutWhileTheJobIsIdle(t *testing.T) {
 		allowIdle(&b.settings)
 		graph, faults := topology.Compile(topology.Spec{
 			Job: b.settings.Job, Sources: []topology.SourceSpec{{Name: "src", Topic: b.in}},
-			Operators: []topology.OperatorSpec{{Name: "count", From: []string{"src"}, Key: "key", TTL: "3s",
-				TTLTime:   "processing",
-				Aggregate: []topology.NamedText{{Name: "count", Text: "count()"}}}},
+			Operators: []topology.OperatorSpec{{Name: "count", From: []string{"src"}, Key: "key",
+				Args: spectest.With(spectest.Aggregate("count", "count()"), "ttl", "3s", "ttl_time", "processing")}},
 			Sinks: []topology.SinkSpec{{Name: "counts", Topic: b.copies, From: []string{"count"}}},
 		})
 		if len(faults) > 0 {

@@ -18,6 +18,7 @@ import (
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/spectest"
 	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/txsink"
@@ -50,7 +51,7 @@ func newBench(t *testing.T, e *kafkatest.Endpoint, backend statestore.Backend) *
 		Job:     name,
 		Sources: []topology.SourceSpec{{Name: "src", Topic: b.in, Format: "raw"}},
 		Operators: []topology.OperatorSpec{{Name: "count", From: []string{"src"}, Key: "key",
-			Aggregate: []topology.NamedText{{Name: "count", Text: "count()"}}}},
+			Args: spectest.Aggregate("count", "count()")}},
 		Sinks: []topology.SinkSpec{
 			{Name: "counts", Topic: b.counts, From: []string{"count"}, Format: "int64"},
 			{Name: "copies", Topic: b.copies, From: []string{"src"}},
@@ -382,16 +383,16 @@ func TestStateBehindForwardEdges(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
 		other := b.e.CreateTopic("other", 4)
-		count := []topology.NamedText{{Name: "count", Text: "count()"}}
+		count := spectest.Aggregate("count", "count()")
 		graph, faults := topology.Compile(topology.Spec{
 			Job: b.settings.Job,
 			Sources: []topology.SourceSpec{
 				{Name: "src", Topic: b.in, Format: "raw"}, {Name: "other", Topic: other, Format: "raw"},
 			},
 			Operators: []topology.OperatorSpec{
-				{Name: "one", From: []string{"src"}, Key: "key", Aggregate: count},
-				{Name: "two", From: []string{"other"}, Key: "key", Aggregate: count},
-				{Name: "both", From: []string{"one", "two"}, Key: "key", Aggregate: count},
+				{Name: "one", From: []string{"src"}, Key: "key", Args: count},
+				{Name: "two", From: []string{"other"}, Key: "key", Args: count},
+				{Name: "both", From: []string{"one", "two"}, Key: "key", Args: count},
 			},
 			Sinks: []topology.SinkSpec{
 				{Name: "counts", Topic: b.counts, From: []string{"both"}, Format: "int64"},

@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/sidecar/view"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/spectest"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -30,14 +31,12 @@ func (b *bench) payments(out, sum string) *topology.Graph {
 	return b.orders(out, func(o *topology.OperatorSpec, s *topology.Spec) {
 		s.Sources[0].Fields = nil
 		o.From, o.Key = []string{"keyed"}, "k"
-		o.Aggregate = []topology.NamedText{
-			{Name: "n", Text: "count()"}, {Name: "distinct", Text: "count_distinct(d)"}, {Name: "first", Text: "first(v)"},
-			{Name: "sum", Text: "sum(" + sum + ")"}, {Name: "avg", Text: "avg(" + sum + ")"},
-		}
+		o.Args = spectest.Aggregate(
+			"n", "count()", "distinct", "count_distinct(d)", "first", "first(v)",
+			"sum", "sum("+sum+")", "avg", "avg("+sum+")",
+		)
 		s.Operators = append(s.Operators, topology.OperatorSpec{Name: "keyed", From: []string{"orders"},
-			Map: []topology.NamedText{
-				{Name: "k", Text: "k ?? string(text)"}, {Name: "d", Text: "v"}, {Name: "v", Text: "v"},
-			}})
+			Args: spectest.Map("k", "k ?? string(text)", "d", "v", "v", "v")})
 	})
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/sidecar/view"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/spectest"
 	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/topology"
 )
@@ -23,8 +24,8 @@ func mortal(t *testing.T, b *bench, ttl, by string) {
 	graph, faults := topology.Compile(topology.Spec{
 		Job:     b.settings.Job,
 		Sources: []topology.SourceSpec{{Name: "src", Topic: b.in, Format: "raw"}},
-		Operators: []topology.OperatorSpec{{Name: "count", From: []string{"src"}, Key: "key", TTL: ttl, TTLTime: by,
-			Aggregate: []topology.NamedText{{Name: "count", Text: "count()"}}}},
+		Operators: []topology.OperatorSpec{{Name: "count", From: []string{"src"}, Key: "key",
+			Args: spectest.With(spectest.Aggregate("count", "count()"), "ttl", ttl, "ttl_time", by)}},
 		Sinks: []topology.SinkSpec{
 			{Name: "counts", Topic: b.counts, From: []string{"count"}, Format: "int64"},
 			{Name: "copies", Topic: b.copies, From: []string{"src"}},

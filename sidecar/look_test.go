@@ -15,6 +15,7 @@ import (
 	"github.com/weirstream/weir/sidecar/view"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/spectest"
 	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/topology"
 )
@@ -26,10 +27,10 @@ func remembering(t *testing.T, b *bench) {
 		Job:     b.settings.Job,
 		Sources: []topology.SourceSpec{{Name: "src", Topic: b.in, Format: "json"}},
 		Operators: []topology.OperatorSpec{
-			{Name: "all", From: []string{"src"}, Filter: "true"},
-			{Name: "seen", From: []string{"all"}, Key: "[page]", Emit: "on_checkpoint", Aggregate: []topology.NamedText{
-				{Name: "last", Text: "last(v)"}, {Name: "n", Text: "count()"}, {Name: "first", Text: "first(page)"},
-			}},
+			{Name: "all", From: []string{"src"}, Args: spectest.Filter("true")},
+			{Name: "seen", From: []string{"all"}, Key: "[page]", Args: spectest.With(spectest.Aggregate(
+				"last", "last(v)", "n", "count()", "first", "first(page)",
+			), "emit", "on_checkpoint")},
 		},
 		Sinks: []topology.SinkSpec{
 			{Name: "copies", Topic: b.copies, From: []string{"src"}, Format: "raw"},

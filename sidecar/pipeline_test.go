@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/spectest"
 	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/topology"
 )
@@ -24,10 +25,8 @@ func (b *bench) without(value string) *topology.Graph {
 		Job:     b.settings.Job,
 		Sources: []topology.SourceSpec{{Name: "src", Topic: b.in, Format: "string"}},
 		Operators: []topology.OperatorSpec{
-			{
-				Name: "count", From: []string{"src"}, Key: "key", Aggregate: []topology.NamedText{{Name: "count", Text: "count()"}},
-			},
-			{Name: "some", From: []string{"src"}, Filter: fmt.Sprintf("value != %q", value)},
+			{Name: "count", From: []string{"src"}, Key: "key", Args: spectest.Aggregate("count", "count()")},
+			{Name: "some", From: []string{"src"}, Args: spectest.Filter(fmt.Sprintf("value != %q", value))},
 		},
 		Sinks: []topology.SinkSpec{
 			{Name: "counts", Topic: b.counts, From: []string{"count"}, Format: "int64"},

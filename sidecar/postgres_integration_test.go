@@ -20,6 +20,7 @@ import (
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/postgrestest"
+	"github.com/weirstream/weir/tests/spectest"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -47,10 +48,8 @@ func (b *postgresBench) writeTo(url string, more ...verb.Arg) {
 	}
 	graph, faults := topology.Compile(topology.Spec{
 		Job: b.settings.Job, Sources: []topology.SourceSpec{{Name: "src", Topic: b.in, Format: "string"}},
-		Operators: []topology.OperatorSpec{
-			{Name: "rows", From: []string{"src"}, Map: []topology.NamedText{{Name: "n", Text: "int(value)"}}},
-		},
-		Sinks: []topology.SinkSpec{sink},
+		Operators: []topology.OperatorSpec{{Name: "rows", From: []string{"src"}, Args: spectest.Map("n", "int(value)")}},
+		Sinks:     []topology.SinkSpec{sink},
 	})
 	if len(faults) > 0 {
 		b.t.Fatal(faults)

@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/spectest"
 	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/verb"
@@ -35,10 +36,7 @@ func TestAJobStopsGracefullyWhileAFunctionAsksForRetries(t *testing.T) {
 			Sources: []topology.SourceSpec{{Name: "src", Topic: b.in, Format: "json"}},
 			Operators: []topology.OperatorSpec{
 				{Name: "copy", From: []string{"src"}, Args: []verb.Arg{{Name: "process", Text: "copy"}}},
-				{
-					Name: "count", From: []string{"copy"}, Key: "key",
-					Aggregate: []topology.NamedText{{Name: "count", Text: "count()"}},
-				},
+				{Name: "count", From: []string{"copy"}, Key: "key", Args: spectest.Aggregate("count", "count()")},
 			},
 			Sinks: []topology.SinkSpec{
 				{Name: "counts", Topic: b.counts, From: []string{"count"}, Format: "int64"},

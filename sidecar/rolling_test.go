@@ -15,6 +15,7 @@ import (
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/spectest"
 	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/topology"
 )
@@ -41,7 +42,7 @@ func (b *bench) revised(change func(*topology.Spec)) *topology.Graph {
 
 func counter(name string) topology.OperatorSpec {
 	return topology.OperatorSpec{
-		Name: name, From: []string{"src"}, Key: "key", Aggregate: []topology.NamedText{{Name: "count", Text: "count()"}},
+		Name: name, From: []string{"src"}, Key: "key", Args: spectest.Aggregate("count", "count()"),
 	}
 }
 

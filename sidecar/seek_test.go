@@ -15,6 +15,7 @@ import (
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/spectest"
 	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/verb"
@@ -27,7 +28,7 @@ func (b *bench) summing(change ...func(*topology.Spec)) *topology.Graph {
 		Job: b.settings.Job, Sources: []topology.SourceSpec{{Name: "src", Topic: b.in, Format: "string"}},
 		Operators: []topology.OperatorSpec{{
 			Name: "sum", From: []string{"src"}, Key: "key",
-			Aggregate: []topology.NamedText{{Name: "n", Text: `sum(int(value == "13" ? "poison" : value))`}},
+			Args: spectest.Aggregate("n", `sum(int(value == "13" ? "poison" : value))`),
 		}},
 		Sinks: []topology.SinkSpec{{Name: "copies", Topic: b.copies, From: []string{"sum"}}},
 	}
@@ -282,7 +283,7 @@ func TestSeekIsOfferedOnlyForANewStartGroup(t *testing.T) {
 func TestLowerOffsetsNeedConsentIfTheJobReadsThem(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		b := newSumBench(t, kafkatest.Fake(t).Endpoint)
-		b.settings.Graph = b.summing(func(s *topology.Spec) { s.Operators[0].Aggregate[0].Text = "sum(offset)" })
+		b.settings.Graph = b.summing(func(s *topology.Spec) { s.Operators[0].Args[0].Items[0].Text = "sum(offset)" })
 		b.produceAt(0, 1, 2, 4)
 		b.reachSum(3)
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/tests/spectest"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -47,14 +48,14 @@ const usersOfCountries = `{"user":"ann","country":"de"} {"user":"bob","country":
 // perUser keeps the country of each user.
 var perUser = OperatorSpec{
 	Name: "per_user", From: []string{"in"}, Key: "user",
-	Aggregate: []NamedText{{Name: "country", Text: "last(country)"}, {Name: "n", Text: "count()"}},
+	Args: spectest.Aggregate("country", "last(country)", "n", "count()"),
 }
 
 // TestANewKeyTakesTheNameOfTheOldOne: what was called user is the country now, and would be counted in its place.
 func TestANewKeyTakesTheNameOfTheOldOne(t *testing.T) {
 	perCountry := OperatorSpec{
 		Name: "per_country", From: []string{"per_user"}, Key: "country",
-		Aggregate: []NamedText{{Name: "users", Text: "count_distinct(user)"}},
+		Args: spectest.Aggregate("users", "count_distinct(user)"),
 	}
 	_, faults := Compile(Spec{
 		Job: "j", Sources: []SourceSpec{{Name: "in", Topic: "in", Format: "json"}},
@@ -67,7 +68,7 @@ func TestANewKeyTakesTheNameOfTheOldOne(t *testing.T) {
 	}
 	named := OperatorSpec{
 		Name: "named", From: []string{"per_user"},
-		Map: []NamedText{{Name: "user", Text: "user"}, {Name: "country", Text: "country"}},
+		Args: spectest.Map("user", "user", "country", "country"),
 	}
 	perCountry.From = []string{"named"}
 	got := chained(t, []OperatorSpec{perUser, named, perCountry}, strings.Fields(usersOfCountries)...)["out"]
@@ -79,9 +80,9 @@ func TestANewKeyTakesTheNameOfTheOldOne(t *testing.T) {
 // TestMembersOfElements are not the key, whatever that was called.
 func TestMembersOfElements(t *testing.T) {
 	got := chained(t, []OperatorSpec{
-		{Name: "orders", From: []string{"in"}, Key: "id", Aggregate: []NamedText{{Name: "items", Text: "last(items)"}}},
-		{Name: "each", From: []string{"orders"}, FlatMap: "items"},
-		{Name: "ids", From: []string{"each"}, Key: "value.id", Map: []NamedText{{Name: "id", Text: "value.id"}}},
+		{Name: "orders", From: []string{"in"}, Key: "id", Args: spectest.Aggregate("items", "last(items)")},
+		{Name: "each", From: []string{"orders"}, Args: spectest.FlatMap("items")},
+		{Name: "ids", From: []string{"each"}, Key: "value.id", Args: spectest.Map("id", "value.id")},
 	}, `{"id":1,"items":[{"id":"a"},{"id":"b"}]}`)["out"]
 	if want := []string{`a={"id":"a"}`, `b={"id":"b"}`}; !slices.Equal(got, want) {
 		t.Errorf("%s, want %s", got, want)
@@ -90,9 +91,9 @@ func TestMembersOfElements(t *testing.T) {
 		Job: "j", Sources: []SourceSpec{{Name: "in", Topic: "in", Format: "json"}},
 		Sinks: []SinkSpec{{Name: "out", Topic: "out", From: []string{"ids"}}},
 		Operators: []OperatorSpec{
-			{Name: "orders", From: []string{"in"}, Key: "id", Aggregate: []NamedText{{Name: "items", Text: "last(items)"}}},
-			{Name: "each", From: []string{"orders"}, FlatMap: "items"},
-			{Name: "ids", From: []string{"each"}, Filter: `id != ""`},
+			{Name: "orders", From: []string{"in"}, Key: "id", Args: spectest.Aggregate("items", "last(items)")},
+			{Name: "each", From: []string{"orders"}, Args: spectest.FlatMap("items")},
+			{Name: "ids", From: []string{"each"}, Args: spectest.Filter(`id != ""`)},
 		},
 	})
 	if len(faults) != 1 || !strings.Contains(faults[0].Message, "expected key or value.id") {
@@ -104,12 +105,12 @@ func TestMembersOfElements(t *testing.T) {
 func TestResultsOfCheckpointsAreRejected(t *testing.T) {
 	ratio := []OperatorSpec{
 		{
-			Name: "pages", From: []string{"in"}, Key: "page", Emit: "on_checkpoint", Aggregate: []NamedText{
-				{Name: "bad", Text: "count(status >= 500)"}, {Name: "ok", Text: "count(status < 500)"},
-			},
+			Name: "pages", From: []string{"in"}, Key: "page", Args: spectest.With(spectest.Aggregate(
+				"bad", "count(status >= 500)", "ok", "count(status < 500)",
+			), "emit", "on_checkpoint"),
 		},
 		{
-			Name: "ratio", From: []string{"pages"}, Map: []NamedText{{Name: "ratio", Text: "bad / ok"}},
+			Name: "ratio", From: []string{"pages"}, Args: spectest.Map("ratio", "bad / ok"),
 			OnError: "dead_letter", DeadLetter: "dead",
 		},
 	}
@@ -122,7 +123,7 @@ func TestResultsOfCheckpointsAreRejected(t *testing.T) {
 // TestAggregatesPassTombstonesOver, which lack the field that records are keyed by.
 func TestAggregatesPassTombstonesOver(t *testing.T) {
 	got := chained(t, []OperatorSpec{
-		{Name: "n", From: []string{"in"}, Key: "user", Aggregate: []NamedText{{Name: "n", Text: "count()"}}},
+		{Name: "n", From: []string{"in"}, Key: "user", Args: spectest.Aggregate("n", "count()")},
 	}, `{"user":"ann"}`, "", `{"user":"ann"}`)["out"]
 	if want := []string{`ann={"n":1}`, `ann={"n":2}`}; !slices.Equal(got, want) {
 		t.Errorf("%s, want %s", got, want)
@@ -133,12 +134,12 @@ func TestAggregatesPassTombstonesOver(t *testing.T) {
 func TestLargeIdsStayWhatTheyAre(t *testing.T) {
 	const a, b = "18446744073709551614", "18446744073709551615"
 	got := chained(t, []OperatorSpec{
-		{Name: "ids", From: []string{"in"}, Map: []NamedText{{Name: "id", Text: "id"}}},
+		{Name: "ids", From: []string{"in"}, Args: spectest.Map("id", "id")},
 		{
-			Name: "last", From: []string{"ids"}, Key: "id", Aggregate: []NamedText{
-				{Name: "id", Text: "last(id)"}, {Name: "most", Text: "max(id)"},
-				{Name: "n", Text: "count(id == " + a[:18] + ")"}, {Name: "sum", Text: "sum(id)"},
-			},
+			Name: "last", From: []string{"ids"}, Key: "id", Args: spectest.Aggregate(
+				"id", "last(id)", "most", "max(id)",
+				"n", "count(id == "+a[:18]+")", "sum", "sum(id)",
+			),
 		},
 	}, `{"id":`+a+`}`, `{"id":`+b+`}`)["out"]
 	if len(got) != 2 || !strings.HasPrefix(got[0], a+`={"id":`+a+`,"most":`+a+`,"n":0,`) ||
@@ -153,7 +154,7 @@ func TestStreamsOfASinkKeepTheirForms(t *testing.T) {
 		p := plan(t, Spec{
 			Job: "j", Sources: []SourceSpec{{Name: "in", Topic: "in", Format: "json"}, {Name: "notes", Topic: "notes"}},
 			Operators: []OperatorSpec{
-				{Name: "n", From: []string{"in"}, Key: "user", Aggregate: []NamedText{{Name: "n", Text: "count()"}}},
+				{Name: "n", From: []string{"in"}, Key: "user", Args: spectest.Aggregate("n", "count()")},
 			},
 			Sinks: []SinkSpec{{Name: "out", Topic: "out", From: from}},
 		}, Partitions{"in": 1, "notes": 1, "out": 1}, 1)
@@ -173,9 +174,7 @@ func TestStreamsOfASinkKeepTheirForms(t *testing.T) {
 func TestStateByAKeyThatIsSetUpstream(t *testing.T) {
 	keyed := func(key string) *Blueprint {
 		return compiled(t, func(s *Spec) {
-			s.Operators[0] = OperatorSpec{
-				Name: "quick", From: []string{"in"}, Key: key, Map: []NamedText{{Name: "ms", Text: "ms"}},
-			}
+			s.Operators[0] = OperatorSpec{Name: "quick", From: []string{"in"}, Key: key, Args: spectest.Map("ms", "ms")}
 			s.Operators[1].Key = "key"
 		})
 	}
@@ -191,20 +190,24 @@ func TestStateByAKeyThatIsSetUpstream(t *testing.T) {
 // TestStateByAKeyThatAnOperatorMakes goes on only while that makes the same of it, however it is passed on.
 func TestStateByAKeyThatAnOperatorMakes(t *testing.T) {
 	named := func(from, column, text string) OperatorSpec {
-		return OperatorSpec{Name: cmp.Or(column, "one"), From: []string{from}, Map: []NamedText{{Name: column, Text: text}}}
+		args := spectest.MapValue(text)
+		if column != "" {
+			args = spectest.Map(column, text)
+		}
+		return OperatorSpec{Name: cmp.Or(column, "one"), From: []string{from}, Args: args}
 	}
 	keyed := func(key string, operators ...OperatorSpec) *Blueprint {
 		last := operators[len(operators)-1].Name
 		return compiled(t, func(s *Spec) {
 			s.Operators = append(operators, OperatorSpec{
-				Name: "n", From: []string{last}, Key: key, Aggregate: []NamedText{{Name: "n", Text: "count()"}},
+				Name: "n", From: []string{last}, Key: key, Args: spectest.Aggregate("n", "count()"),
 			})
 			s.Sinks = []SinkSpec{{Name: "out", Topic: "out", From: []string{"n"}}}
 		})
 	}
-	each := OperatorSpec{Name: "each", From: []string{"in"}, FlatMap: "value.items"}
+	each := OperatorSpec{Name: "each", From: []string{"in"}, Args: spectest.FlatMap("value.items")}
 	others := each
-	others.FlatMap = "value.others"
+	others.Args = spectest.FlatMap("value.others")
 	for name, c := range map[string]struct {
 		was, is *Blueprint
 		want    verb.Fate
@@ -243,7 +246,7 @@ func TestStateByAKeyThatAnOperatorMakes(t *testing.T) {
 		"members of elements": {keyed("value.id", each), keyed("value.id", others), verb.Incompatible},
 		"a map that only passes on": {
 			keyed("page", named("in", "page", "page")),
-			keyed("page", OperatorSpec{Name: "f", From: []string{"in"}, Filter: "true"}), verb.Kept,
+			keyed("page", OperatorSpec{Name: "f", From: []string{"in"}, Args: spectest.Filter("true")}), verb.Kept,
 		},
 		"noted by no version before": {
 			&Blueprint{
@@ -266,15 +269,15 @@ func TestResults(t *testing.T) {
 	const a, b = "18446744073709551614", "18446744073709551615"
 	counted := func(key, emit string) OperatorSpec {
 		return OperatorSpec{
-			Name: "n", From: []string{"in"}, Key: key, Emit: emit, Aggregate: []NamedText{{Name: "n", Text: "count()"}},
+			Name: "n", From: []string{"in"}, Key: key, Args: spectest.With(spectest.Aggregate("n", "count()"), "emit", emit),
 		}
 	}
 	verified := OperatorSpec{
 		Name: "v", From: []string{"in"}, Key: "id", OnError: "drop",
-		Aggregate: []NamedText{{Name: "v", Text: "first(user.active and user.verified)"}},
+		Args: spectest.Aggregate("v", "first(user.active and user.verified)"),
 	}
 	later := verified
-	later.Emit = "on_checkpoint"
+	later.Args = spectest.With(later.Args, "emit", "on_checkpoint")
 	one := func(o OperatorSpec) []OperatorSpec { o.Name, o.From = "one", []string{"in"}; return []OperatorSpec{o} }
 	for name, c := range map[string]struct {
 		operators []OperatorSpec
@@ -293,53 +296,55 @@ func TestResults(t *testing.T) {
 			[]string{`[1,` + a + `]={"n":1}`, `[1,` + b + `]={"n":1}`},
 		},
 		"ids in elements": {
-			one(OperatorSpec{FlatMap: "filter(items, .qty > 0)"}), []string{`{"items":[{"id":` + a + `,"qty":1}]}`},
+			one(OperatorSpec{Args: spectest.FlatMap("filter(items, .qty > 0)")}),
+			[]string{`{"items":[{"id":` + a + `,"qty":1}]}`},
 			[]string{`k0={"id":` + a + `,"qty":1}`},
 		},
 		"ids in order": {
-			one(OperatorSpec{FlatMap: "filter(items, .id > items[0].id)"}),
+			one(OperatorSpec{Args: spectest.FlatMap("filter(items, .id > items[0].id)")}),
 			[]string{`{"items":[{"id":` + a + `},{"id":` + b + `}]}`}, []string{`k0={"id":` + b + `}`},
 		},
 		"sums of large amounts": {one(OperatorSpec{
-			Filter: "sum(items, .wei) == total and any(items, .wei == 2e19) and items[0].wei != 2",
+			Args: spectest.Filter("sum(items, .wei) == total and any(items, .wei == 2e19) and items[0].wei != 2"),
 		}),
 			[]string{`{"items":[{"wei":20000000000000000000},{"wei":20000000000000000000}],"total":40000000000000000000}`},
 			[]string{`k0={"items":[{"wei":20000000000000000000},{"wei":20000000000000000000}],"total":40000000000000000000}`}},
 		"types in lists": {
-			one(OperatorSpec{Map: []NamedText{{Name: "fee", Text: "map(items, .free ? 0 : abs(.price))[0]"}}}),
+			one(OperatorSpec{Args: spectest.Map("fee", "map(items, .free ? 0 : abs(.price))[0]")}),
 			[]string{`{"items":[{"free":false,"price":-2.5}]}`}, []string{`k0={"fee":2.5}`},
 		},
 		"large amounts": {
-			one(OperatorSpec{FlatMap: "filter(items, .id > 5 and .id / 2 < 1e30)"}),
+			one(OperatorSpec{Args: spectest.FlatMap("filter(items, .id > 5 and .id / 2 < 1e30)")}),
 			[]string{`{"items":[{"id":` + a + `},{"id":1}]}`}, []string{`k0={"id":` + a + `}`},
 		},
 		"half of an id": {
-			one(OperatorSpec{Map: []NamedText{{Name: "x", Text: "floor(id / 2)"}}}),
+			one(OperatorSpec{Args: spectest.Map("x", "floor(id / 2)")}),
 			[]string{`{"id":20000000000000000000}`}, []string{`k0={"x":10000000000000000000}`},
 		},
 		"a type that expr takes for granted": {
 			one(OperatorSpec{
-				Map: []NamedText{{Name: "x", Text: "min(1, a / b)"}, {Name: "y", Text: "c == nil ? 0 : abs(c)"}},
+				Args: spectest.Map("x", "min(1, a / b)", "y", "c == nil ? 0 : abs(c)"),
 			}), []string{`{"a":1,"b":2,"c":-2.5}`}, []string{`k0={"x":0.5,"y":2.5}`},
 		},
 		"values as keys, twice": {[]OperatorSpec{
-			{Name: "len", From: []string{"in"}, Key: "value", Map: []NamedText{{Name: "", Text: "len(value)"}}},
-			{Name: "n", From: []string{"len"}, Key: "value", Aggregate: []NamedText{{Name: "n", Text: "count()"}}},
+			{Name: "len", From: []string{"in"}, Key: "value", Args: spectest.MapValue("len(value)")},
+			{Name: "n", From: []string{"len"}, Key: "value", Args: spectest.Aggregate("n", "count()")},
 		},
 			[]string{`"ann"`, `"bob"`}, []string{`3={"n":1}`, `3={"n":2}`}},
 		"an aggregate over two lines": {
 			[]OperatorSpec{
-				{Name: "n", From: []string{"in"}, Key: "id", Aggregate: []NamedText{{Name: "n", Text: "sum(a\n* b)\n"}}},
+				{Name: "n", From: []string{"in"}, Key: "id", Args: spectest.Aggregate("n", "sum(a\n* b)\n")},
 			}, []string{`{"id":1,"a":2,"b":3}`}, []string{`1={"n":6}`},
 		},
 		"tombstones at a filter": {
-			one(OperatorSpec{Filter: "amount > 100"}), []string{"", `{"amount":200}`}, []string{`k1={"amount":200}`},
+			one(OperatorSpec{Args: spectest.Filter("amount > 100")}), []string{"", `{"amount":200}`},
+			[]string{`k1={"amount":200}`},
 		},
 		"tombstones at a flat_map": {
-			one(OperatorSpec{FlatMap: "map(items, .id)"}), []string{"", `{"items":[{"id":7}]}`}, []string{`k1=7`},
+			one(OperatorSpec{Args: spectest.FlatMap("map(items, .id)")}), []string{"", `{"items":[{"id":7}]}`}, []string{`k1=7`},
 		},
 		"negative of a large int": {
-			one(OperatorSpec{Map: []NamedText{{Name: "x", Text: "-x"}}}), []string{`{"x":20000000000000000000}`},
+			one(OperatorSpec{Args: spectest.Map("x", "-x")}), []string{`{"x":20000000000000000000}`},
 			[]string{`k0={"x":-20000000000000000000}`},
 		},
 		"a refused value is not kept": {
@@ -353,23 +358,21 @@ func TestResults(t *testing.T) {
 		"keyed by partition": {
 			[]OperatorSpec{
 				counted("partition", "on_checkpoint"), {
-					Name: "m", From: []string{"n"}, Map: []NamedText{{Name: "p", Text: "partition"}, {Name: "n", Text: "n"}},
+					Name: "m", From: []string{"n"}, Args: spectest.Map("p", "partition", "n", "n"),
 				},
 			}, []string{`{}`}, []string{`0={"p":0,"n":1}`},
 		},
 		"keyed by topic": {
 			[]OperatorSpec{
-				counted("topic", "on_checkpoint"), {
-					Name: "m", From: []string{"n"}, Map: []NamedText{{Name: "t", Text: "topic"}, {Name: "n", Text: "n"}},
-				},
+				counted("topic", "on_checkpoint"), {Name: "m", From: []string{"n"}, Args: spectest.Map("t", "topic", "n", "n")},
 			}, []string{`{}`}, []string{`in={"t":"in","n":1}`},
 		},
 		"a long range": {
-			one(OperatorSpec{Filter: "cents in 0..1000000"}), []string{`{"cents":5}`, `{"cents":1000001}`, `{}`},
+			one(OperatorSpec{Args: spectest.Filter("cents in 0..1000000")}), []string{`{"cents":5}`, `{"cents":1000001}`, `{}`},
 			[]string{`k0={"cents":5}`},
 		},
 		"tombstones and a new key": {
-			one(OperatorSpec{Key: "page", Map: []NamedText{{Name: "page", Text: "page"}}}),
+			one(OperatorSpec{Key: "page", Args: spectest.Map("page", "page")}),
 			[]string{"", `{"page":"/a"}`}, []string{`/a={"page":"/a"}`},
 		},
 	} {
@@ -381,7 +384,7 @@ func TestResults(t *testing.T) {
 	}
 	_, faults := Compile(Spec{
 		Job: "j", Sources: []SourceSpec{{Name: "in", Topic: "in", Format: "json"}},
-		Operators: one(OperatorSpec{Filter: `uper(page) == "/A"`}),
+		Operators: one(OperatorSpec{Args: spectest.Filter(`uper(page) == "/A"`)}),
 		Sinks:     []SinkSpec{{Name: "out", Topic: "out", From: []string{"one"}}},
 	})
 	if len(faults) != 1 || !strings.Contains(faults[0].Message, "no function uper") {
@@ -391,13 +394,11 @@ func TestResults(t *testing.T) {
 
 // TestPreviouslyBeatsANameWithoutState: the map that was called so has nothing to go on with.
 func TestPreviouslyBeatsANameWithoutState(t *testing.T) {
-	count := OperatorSpec{
-		Name: "raw", From: []string{"in"}, Key: "page", Aggregate: []NamedText{{Name: "n", Text: "count()"}},
-	}
+	count := OperatorSpec{Name: "raw", From: []string{"in"}, Key: "page", Args: spectest.Aggregate("n", "count()")}
 	out := []SinkSpec{{Name: "out", Topic: "out", From: []string{"counts"}}}
 	before := compiled(t, func(s *Spec) {
 		s.Operators, s.Sinks = []OperatorSpec{
-			count, {Name: "counts", From: []string{"raw"}, Map: []NamedText{{Name: "n", Text: "n"}}},
+			count, {Name: "counts", From: []string{"raw"}, Args: spectest.Map("n", "n")},
 		}, out
 	})
 	count.Name, count.Previously = "counts", "raw"
@@ -411,9 +412,7 @@ func TestPreviouslyBeatsANameWithoutState(t *testing.T) {
 // TestASuccessorTakesTheNameOver: it has run beside the operator that it replaces, whose state is
 // given up, and not its own.
 func TestASuccessorTakesTheNameOver(t *testing.T) {
-	count := OperatorSpec{
-		Name: "totals", From: []string{"in"}, Key: "page", Aggregate: []NamedText{{Name: "n", Text: "count()"}},
-	}
+	count := OperatorSpec{Name: "totals", From: []string{"in"}, Key: "page", Args: spectest.Aggregate("n", "count()")}
 	better := count
 	better.Name = "totals_v2"
 	jobOf := func(operators ...OperatorSpec) *Blueprint {

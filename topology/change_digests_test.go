@@ -3,27 +3,27 @@ package topology
 import (
 	"fmt"
 	"testing"
+
+	"github.com/weirstream/weir/tests/spectest"
 )
 
 // doubling returns a blueprint whose last operator has a key with a meaning that doubles with each map.
 func doubling(t *testing.T, maps int, first string) *Blueprint {
 	t.Helper()
 	spec := Spec{
-		Job:     "job",
-		Sources: []SourceSpec{{Name: "in", Topic: "in", Format: "json"}},
-		Operators: []OperatorSpec{
-			{Name: "m0", From: []string{"in"}, Map: []NamedText{{Name: "a", Text: first}, {Name: "b", Text: "y"}}},
-		},
-		Sinks: []SinkSpec{{Name: "out", Topic: "out", From: []string{"total"}}},
+		Job:       "job",
+		Sources:   []SourceSpec{{Name: "in", Topic: "in", Format: "json"}},
+		Operators: []OperatorSpec{{Name: "m0", From: []string{"in"}, Args: spectest.Map("a", first, "b", "y")}},
+		Sinks:     []SinkSpec{{Name: "out", Topic: "out", From: []string{"total"}}},
 	}
 	for i := range maps {
 		spec.Operators = append(spec.Operators, OperatorSpec{
 			Name: fmt.Sprint("m", i+1), From: []string{fmt.Sprint("m", i)},
-			Map: []NamedText{{Name: "a", Text: "a + b"}, {Name: "b", Text: "a - b"}},
+			Args: spectest.Map("a", "a + b", "b", "a - b"),
 		})
 	}
 	spec.Operators = append(spec.Operators, OperatorSpec{
-		Name: "total", From: []string{fmt.Sprint("m", maps)}, Key: "a", Aggregate: countAll,
+		Name: "total", From: []string{fmt.Sprint("m", maps)}, Key: "a", Args: countAll,
 	})
 	return compile(t, spec).Blueprint()
 }

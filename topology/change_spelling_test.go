@@ -5,6 +5,8 @@ import (
 	"runtime"
 	"slices"
 	"testing"
+
+	"github.com/weirstream/weir/tests/spectest"
 )
 
 // With value.shop, the operator all would take its key form 0 to the operator distinct.
@@ -19,12 +21,9 @@ func TestRespellingKeepsKeyForms(t *testing.T) {
 				},
 			},
 			Operators: []OperatorSpec{
-				{Name: "keyed", From: []string{"in"}, Key: key, Filter: "true"},
-				{Name: "all", From: []string{"keyed"}, Key: "key", Aggregate: countAll},
-				{
-					Name: "distinct", From: []string{"keyed"}, Key: "key",
-					Aggregate: []NamedText{{Name: "n", Text: "count_distinct(item)"}},
-				},
+				{Name: "keyed", From: []string{"in"}, Key: key, Args: spectest.Filter("true")},
+				{Name: "all", From: []string{"keyed"}, Key: "key", Args: countAll},
+				{Name: "distinct", From: []string{"keyed"}, Key: "key", Args: spectest.Aggregate("n", "count_distinct(item)")},
 			},
 			Sinks: []SinkSpec{{Name: "out", Topic: "out", From: []string{"all", "distinct"}}},
 		}, Partitions{"in": 1, "out": 1}, 1)
@@ -56,16 +55,16 @@ func TestRespellingWithoutKeyMeans(t *testing.T) {
 // Each column changes its type, so none is only respelled. Allocations measure the work.
 func TestFailedRespellingsTakeLimitedWork(t *testing.T) {
 	blueprintOf := func(prefix string) *Blueprint {
-		var columns []NamedText
+		var columns []string
 		for i := range 100 {
-			columns = append(columns, NamedText{Name: fmt.Sprint("c", i), Text: prefix + "fee"})
+			columns = append(columns, fmt.Sprint("c", i), prefix+"fee")
 		}
 		return compile(t, Spec{
 			Job:     "job",
 			Sources: []SourceSpec{{Name: "in", Topic: "in", Format: "json", Fields: []NamedText{{Name: "fee", Text: "int"}}}},
 			Operators: []OperatorSpec{
-				{Name: "wide", From: []string{"in"}, Map: columns},
-				{Name: "total", From: []string{"in"}, Key: prefix + "fee", Aggregate: countAll},
+				{Name: "wide", From: []string{"in"}, Args: spectest.Map(columns...)},
+				{Name: "total", From: []string{"in"}, Key: prefix + "fee", Args: countAll},
 			},
 			Sinks: []SinkSpec{{Name: "a", Topic: "a", From: []string{"wide"}}, {Name: "b", Topic: "b", From: []string{"total"}}},
 		}).Blueprint()

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/tests/spectest"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -21,10 +22,10 @@ func compiled(t *testing.T, change func(*Spec)) *Blueprint {
 			},
 		},
 		Operators: []OperatorSpec{
-			{Name: "quick", From: []string{"in"}, Filter: "ms < 10"},
+			{Name: "quick", From: []string{"in"}, Args: spectest.Filter("ms < 10")},
 			{
 				Name: "per_page", From: []string{"quick"}, Key: "page",
-				Aggregate: []NamedText{{Name: "views", Text: "count()"}, {Name: "ms", Text: "sum(ms)"}},
+				Args: spectest.Aggregate("views", "count()", "ms", "sum(ms)"),
 			},
 		},
 		Sinks: []SinkSpec{{Name: "out", Topic: "out", From: []string{"per_page"}}},
@@ -72,21 +73,21 @@ func TestCompare(t *testing.T) {
 	}{
 		"nothing": {nil, "quick:kept per_page:kept"},
 		"another filter, and an expression": {func(s *Spec) {
-			s.Operators[0].Filter, s.Operators[1].Aggregate[1].Text = "ms < 20", "sum(ms + 1)"
+			s.Operators[0].Args[0].Text, s.Operators[1].Args[0].Items[1].Text = "ms < 20", "sum(ms + 1)"
 		}, "quick:kept per_page:kept per_page.ms:kept per_page.ms:kept! per_page.views:kept! per_page.ms:kept!"},
 		"the key is set upstream": {func(s *Spec) { s.Operators[0].Key = "page" }, "quick:kept per_page:kept"},
 		"another order": {func(s *Spec) {
-			a := s.Operators[1].Aggregate
+			a := s.Operators[1].Args[0].Items
 			a[0], a[1] = a[1], a[0]
 		}, "quick:kept per_page:migrated"},
-		"emitted at checkpoints": {func(s *Spec) { s.Operators[1].Emit = "on_checkpoint" }, "quick:kept per_page:migrated"},
-		"keys with a ttl":        {func(s *Spec) { s.Operators[1].TTL = "24h" }, "quick:kept per_page:migrated"},
+		"emitted at checkpoints": {withOptions(1, "emit", "on_checkpoint"), "quick:kept per_page:migrated"},
+		"keys with a ttl":        {withOptions(1, "ttl", "24h"), "quick:kept per_page:migrated"},
 		"a field more and one less": {func(s *Spec) {
-			s.Operators[1].Aggregate[1] = NamedText{Name: "slowest", Text: "max(ms)"}
+			s.Operators[1].Args[0].Items[1] = verb.Arg{Name: "slowest", Text: "max(ms)"}
 		},
 			"quick:kept per_page:migrated per_page.slowest:new per_page.slowest:new! per_page.ms:dropped*"},
 		"another function": {
-			func(s *Spec) { s.Operators[1].Aggregate[1].Text = "avg(ms)" },
+			func(s *Spec) { s.Operators[1].Args[0].Items[1].Text = "avg(ms)" },
 			"quick:kept per_page:migrated per_page.ms:incompatible*",
 		},
 		"another key": {func(s *Spec) { s.Operators[1].Key = "ms" }, "quick:kept per_page:incompatible*"},
@@ -96,7 +97,7 @@ func TestCompare(t *testing.T) {
 		"renamed without a word": {func(s *Spec) { s.Operators[1].Name, s.Sinks[0].From = "pages", []string{"pages"} },
 			"quick:kept pages:new per_page:dropped*"},
 		"no state any more": {func(s *Spec) {
-			s.Operators[1].Aggregate, s.Operators[1].Key, s.Operators[1].Filter = nil, "", "ms > 0"
+			s.Operators[1].Key, s.Operators[1].Args = "", spectest.Filter("ms > 0")
 		}, "quick:kept per_page:dropped*"},
 	} {
 		var got []string
@@ -126,8 +127,8 @@ func TestValuesOfAnotherFormat(t *testing.T) {
 				{Name: "in", Topic: "in", Format: format}, {Name: "other", Topic: "other", Format: format},
 			},
 			Operators: []OperatorSpec{
-				{Name: "some", From: []string{"in"}, Filter: "partition > 0"},
-				{Name: "n", From: []string{"some"}, Key: key, Aggregate: []NamedText{{Name: "n", Text: "count()"}}},
+				{Name: "some", From: []string{"in"}, Args: spectest.Filter("partition > 0")},
+				{Name: "n", From: []string{"some"}, Key: key, Args: spectest.Aggregate("n", "count()")},
 			},
 			Sinks: []SinkSpec{
 				{Name: "out", Topic: "out", From: []string{"n"}}, {Name: "copy", Topic: "copy", From: []string{"other"}},
@@ -155,15 +156,20 @@ func TestValuesOfAnotherFormat(t *testing.T) {
 	}
 }
 
+// withOptions returns an edit that gives operator i further options.
+func withOptions(i int, pairs ...string) func(*Spec) {
+	return func(s *Spec) { s.Operators[i].Args = spectest.With(s.Operators[i].Args, pairs...) }
+}
+
 func TestPreviouslyIsANameOfBefore(t *testing.T) {
-	count := []NamedText{{Name: "n", Text: "count()"}}
+	count := spectest.Aggregate("n", "count()")
 	_, faults := Compile(Spec{
 		Job: "job", Sources: []SourceSpec{{Name: "in", Topic: "in"}},
 		Sinks: []SinkSpec{{Name: "out", Topic: "out", From: []string{"a"}}},
 		Operators: []OperatorSpec{
-			{Name: "a", Previously: "b", From: []string{"in"}, Key: "key", Aggregate: count},
-			{Name: "b", Previously: "old", From: []string{"in"}, Key: "key", Aggregate: count},
-			{Name: "c", Previously: "old", From: []string{"in"}, Key: "key", Aggregate: count},
+			{Name: "a", Previously: "b", From: []string{"in"}, Key: "key", Args: count},
+			{Name: "b", Previously: "old", From: []string{"in"}, Key: "key", Args: count},
+			{Name: "c", Previously: "old", From: []string{"in"}, Key: "key", Args: count},
 		},
 	})
 	if len(faults) != 2 || faults[0].Path != "operators.a.previously" || faults[1].Path != "operators.c.previously" {
@@ -174,7 +180,7 @@ func TestPreviouslyIsANameOfBefore(t *testing.T) {
 // TestCompareTellsOfLifetimes, which give no state up by themselves.
 func TestCompareTellsOfLifetimes(t *testing.T) {
 	ttl := func(ttl, by string) func(*Spec) {
-		return func(s *Spec) { s.Operators[1].TTL, s.Operators[1].TTLTime = ttl, by }
+		return withOptions(1, "ttl", ttl, "ttl_time", by)
 	}
 	for _, c := range []struct {
 		was, is func(*Spec)
@@ -198,15 +204,15 @@ func TestCompareTellsOfLifetimes(t *testing.T) {
 
 // TestLifetimeFaults come all at once.
 func TestLifetimeFaults(t *testing.T) {
-	count := []NamedText{{Name: "n", Text: "count()"}}
+	count := spectest.Aggregate("n", "count()")
 	_, faults := Compile(Spec{
 		Job: "job", Sources: []SourceSpec{{Name: "in", Topic: "in"}},
 		Sinks: []SinkSpec{{Name: "out", Topic: "out", From: []string{"a"}}},
 		Operators: []OperatorSpec{
-			{Name: "a", From: []string{"in"}, Key: "key", Aggregate: count, TTL: "a day"},
-			{Name: "b", From: []string{"in"}, Key: "key", Aggregate: count, TTL: "10ms", TTLTime: "wall"},
-			{Name: "c", From: []string{"in"}, Key: "key", Aggregate: count, TTLTime: "event"},
-			{Name: "d", From: []string{"in"}, Filter: "true", TTL: "24h"},
+			{Name: "a", From: []string{"in"}, Key: "key", Args: spectest.With(count, "ttl", "a day")},
+			{Name: "b", From: []string{"in"}, Key: "key", Args: spectest.With(count, "ttl", "10ms", "ttl_time", "wall")},
+			{Name: "c", From: []string{"in"}, Key: "key", Args: spectest.With(count, "ttl_time", "event")},
+			{Name: "d", From: []string{"in"}, Args: spectest.With(spectest.Filter("true"), "ttl", "24h")},
 		},
 	})
 	var got []string

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/tests/spectest"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/convert"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -15,7 +16,8 @@ import (
 // distinctConverter converts the state of an unchanged aggregate from 8 key groups.
 func distinctConverter(t *testing.T, groups int) *Converter {
 	b := compile(t, linear(nil, OperatorSpec{
-		Key: "key", Aggregate: []NamedText{{Name: "users", Text: "count_distinct(user)"}}, TTL: "1h", TTLTime: "processing",
+		Key:  "key",
+		Args: spectest.With(spectest.Aggregate("users", "count_distinct(user)"), "ttl", "1h", "ttl_time", "processing"),
 	})).Blueprint()
 	return NewConverter(&Compare(b, b, func(string) bool { return false })[0], 8, groups, time.Time{}, time.Time{})
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/tests/spectest"
 )
 
 // TestDestinationsOutliveEdges: with two subtasks an output shares the edge of an operator, with
@@ -15,7 +16,7 @@ func TestDestinationsOutliveEdges(t *testing.T) {
 		Job:     "j",
 		Sources: []SourceSpec{{Name: "src", Topic: "in", Format: "raw"}},
 		Operators: []OperatorSpec{{Name: "count", From: []string{"src"}, Key: "key",
-			Aggregate: []NamedText{{Name: "count", Text: "count()"}}}},
+			Args: spectest.Aggregate("count", "count()")}},
 		Sinks: []SinkSpec{
 			{Name: "counts", Topic: "counts", From: []string{"count"}, Format: "int64"},
 			{Name: "copies", Topic: "copies", From: []string{"src"}},
@@ -76,15 +77,12 @@ func TestDestinationsOfAChangedPipeline(t *testing.T) {
 			Operators: []OperatorSpec{
 				{
 					Name: "sums", From: []string{"in"}, Key: "user",
-					Aggregate: []NamedText{{Name: "n", Text: "count()"}, {Name: "last", Text: "last(item)"}},
+					Args: spectest.Aggregate("n", "count()", "last", "last(item)"),
 				},
-				{
-					Name: "all", From: []string{"in"}, Key: "user",
-					Map: []NamedText{{Name: "n", Text: "0"}, {Name: "last", Text: "item"}},
-				},
-				{Name: "both", From: []string{"sums", "all"}, Filter: "n < 100"},
-				{Name: "items", From: []string{"in"}, Map: []NamedText{{Text: "item"}}},
-				{Name: "popular", From: []string{"items"}, Key: "value", Aggregate: []NamedText{{Name: "n", Text: "count()"}}},
+				{Name: "all", From: []string{"in"}, Key: "user", Args: spectest.Map("n", "0", "last", "item")},
+				{Name: "both", From: []string{"sums", "all"}, Args: spectest.Filter("n < 100")},
+				{Name: "items", From: []string{"in"}, Args: spectest.MapValue("item")},
+				{Name: "popular", From: []string{"items"}, Key: "value", Args: spectest.Aggregate("n", "count()")},
 			},
 			Sinks: []SinkSpec{
 				{Name: "popular", Topic: "popular", From: []string{"popular"}, Format: "json"},
@@ -114,7 +112,7 @@ func TestDestinationsOfAChangedPipeline(t *testing.T) {
 		gone   []string
 	}{
 		"the same":       {func(*Spec) {}, nil},
-		"another filter": {func(s *Spec) { s.Operators[2].Filter = "n < 200" }, nil},
+		"another filter": {func(s *Spec) { s.Operators[2].Args[0].Text = "n < 200" }, nil},
 		"no edge before": {
 			func(s *Spec) { s.Operators[2].From = []string{"all"} }, []string{"operator both (n int, last string)"},
 		},
@@ -122,11 +120,11 @@ func TestDestinationsOfAChangedPipeline(t *testing.T) {
 			func(s *Spec) { s.Operators[0].Key, s.Operators[1].Key = "item", "item" }, []string{"operator sums by user"},
 		},
 		"values of another type": {
-			func(s *Spec) { s.Operators[3].Map[0].Text = "0" }, []string{"operator popular by value (item) (string values)"},
+			func(s *Spec) { s.Operators[3].Args[0].Text = "0" }, []string{"operator popular by value (item) (string values)"},
 		},
 		"another order of columns": {func(s *Spec) {
-			slices.Reverse(s.Operators[0].Aggregate)
-			slices.Reverse(s.Operators[1].Map)
+			slices.Reverse(s.Operators[0].Args[0].Items)
+			slices.Reverse(s.Operators[1].Args[0].Items)
 		}, []string{
 			"operator both (n int, last string)", "operator out.encode (n int, last string)",
 			"operator rest.encode (n int, last string)",

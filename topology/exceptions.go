@@ -129,7 +129,8 @@ func (e *exceptions) operator(o *dag.OperatorNode, spec *OperatorSpec) {
 		e.addIf(!o.Keyed && o.Rows != nil, "table_without_time", path+".table",
 			untimedTable+"Give its sources a time section to order its changes.")
 	}
-	e.addIf(o.Compiled.EmitsAtBarriers || spec.Emit == "on_checkpoint", "emit_on_checkpoint", path+".emit", byCheckpoints)
+	e.addIf(o.Compiled.EmitsAtBarriers || spec.Arg("emit").Text == "on_checkpoint", "emit_on_checkpoint",
+		path+".emit", byCheckpoints)
 	e.addIf(o.Compiled.Arrival, "arrival_order", path+".order",
 		"Records are processed as they arrive, so the results can differ in a replay. Without order: "+
 			"arrival, they wait for the watermark.")
@@ -141,7 +142,7 @@ func (e *exceptions) operator(o *dag.OperatorNode, spec *OperatorSpec) {
 // clock.
 func (e *exceptions) unrepeatable(o *dag.OperatorNode, spec *OperatorSpec) {
 	path := "operators." + o.Name
-	e.addIf(spec.TTLTime == "processing", "processing_time_ttl", path+".ttl_time",
+	e.addIf(spec.Arg("ttl_time").Text == "processing", "processing_time_ttl", path+".ttl_time",
 		"Keys expire by the wall clock. ttl_time: event expires them by event time instead.")
 	if n := o.Compiled.Traits.Nondeterminism; n != nil {
 		e.addIf(true, n.Kind, cmp.Or(n.Cause.Path, path), n.Text)

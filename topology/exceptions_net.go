@@ -5,7 +5,6 @@ import (
 
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/netting"
-	"github.com/weirstream/weir/topology/verb"
 )
 
 // A sink with net changes writes only the last row of each key in a checkpoint. Consumers of its
@@ -60,7 +59,7 @@ func (e *exceptions) delays(g *dag.Graph, feeds map[string]bool) {
 		}
 
 		path := "operators." + o.Name
-		retries := o.Spec != nil && verb.Arg{Items: o.Spec.Args}.Get("retry").Given()
+		retries := o.Spec != nil && o.Spec.Arg("retry").Given()
 		e.addIf(retries, "call", path,
 			"An event that waits for the retry of its key may reach a later transaction than the record's other effects.")
 		// Records wait in two places. An operator with state (Keyed) sorts an input that has event

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/tests/spectest"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -22,7 +23,7 @@ func exactSpec() Spec {
 			{Name: "in", Topic: "in", Format: "json", Time: section("time", "from", "at", "disorder", "5s", "idle", "never")},
 		},
 		Operators: []OperatorSpec{
-			{Name: "n", From: []string{"in"}, Key: "page", Aggregate: []NamedText{{Name: "views", Text: "count()"}}},
+			{Name: "n", From: []string{"in"}, Key: "page", Args: spectest.Aggregate("views", "count()")},
 		},
 		Sinks: []SinkSpec{{Name: "out", Topic: "out", From: []string{"n"}}},
 	}
@@ -35,20 +36,14 @@ func TestExceptions(t *testing.T) {
 			s.Sources[0].Time = section("time", "disorder", "5s")
 		},
 		"now operators.n.aggregate.views": func(s *Spec) {
-			s.Operators[0].Aggregate[0].Text = "last(string(now()))"
+			s.Operators[0].Args[0].Items[0].Text = "last(string(now()))"
 		},
 		"now operators.n.key, now sinks.out.key": func(s *Spec) {
 			s.Operators[0].Key, s.Sinks[0].Key = "string(now())", "string(now())"
 		},
-		"processing_time_ttl operators.n.ttl_time": func(s *Spec) {
-			s.Operators[0].TTL, s.Operators[0].TTLTime = "1h", "processing"
-		},
-		"emit_on_checkpoint operators.n.emit": func(s *Spec) {
-			s.Operators[0].Emit = "on_checkpoint"
-		},
-		"arrival_order operators.n.order": func(s *Spec) {
-			s.Operators[0].Args = []verb.Arg{{Name: "order", Text: "arrival"}}
-		},
+		"processing_time_ttl operators.n.ttl_time": withOptions(0, "ttl", "1h", "ttl_time", "processing"),
+		"emit_on_checkpoint operators.n.emit":      withOptions(0, "emit", "on_checkpoint"),
+		"arrival_order operators.n.order":          withOptions(0, "order", "arrival"),
 		"table_without_time sources.t.table, input_without_time operators.n": func(s *Spec) {
 			s.Sources[0].Time = verb.Arg{}
 			s.Sources = append(s.Sources, SourceSpec{Name: "t", Topic: "t", Table: "true"})

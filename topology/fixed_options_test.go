@@ -15,7 +15,7 @@ func TestTheStateOfAnAggregateDependsOnAFurtherOption(t *testing.T) {
 	aggregate.Options = append([]verb.Property{{Name: "fold", Doc: "A later option."}}, options...)
 	t.Cleanup(func() { aggregate.Options = options })
 
-	now := compiled(t, func(s *Spec) { s.Operators[1].Args = []verb.Arg{{Name: "fold", Text: "true"}} })
+	now := compiled(t, withOptions(1, "fold", "true"))
 	got := transitionTo(Compare(compiled(t, nil), now, noSameKeys), "per_page").Changes[0]
 	if !got.Loses || got.Reason != `fold was absent and is now "true"` {
 		t.Error(got)

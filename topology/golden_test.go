@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/datadriven"
+
+	"github.com/weirstream/weir/tests/spectest"
 )
 
 // TestStoredFormsAreStable pins what instances compare in a rolling upgrade and what checkpoints
@@ -131,18 +133,20 @@ func randomSpec(random *rand.Rand) Spec {
 		}
 		switch pick("filter", "filter", "map", "replace", "flat_map", "aggregate", "aggregate", "aggregate") {
 		case "filter":
-			o.Filter = pick(`key != "k1"`, value()+" != nil")
+			o.Args = spectest.Filter(pick(`key != "k1"`, value()+" != nil"))
 		case "map":
-			o.Map = []NamedText{{Name: "a", Text: value()}, {Name: "b", Text: value()}, {Name: "c", Text: value()}}
+			o.Args = spectest.Map("a", value(), "b", value(), "c", value())
 		case "replace":
-			o.Map = []NamedText{{Name: "", Text: value()}}
+			o.Args = spectest.MapValue(value())
 		case "flat_map":
-			o.FlatMap = pick("c", "[value]")
+			o.Args = spectest.FlatMap(pick("c", "[value]"))
 		default:
-			o.Key, o.Emit, o.TTL = pick("key", "a", value()), pick("", "every_update", "on_checkpoint"), pick("", "", "1h")
+			o.Key = pick("key", "a", value())
+			o.Args = spectest.With(spectest.Aggregate(),
+				"emit", pick("", "every_update", "on_checkpoint"), "ttl", pick("", "", "1h"))
 			for _, name := range []string{"a", "b", "c"} {
 				call := pick("last", "first", "max", "count_distinct", "sum") + "(" + value() + ")"
-				o.Aggregate = append(o.Aggregate, NamedText{Name: name, Text: pick("count()", call, call, call)})
+				o.Args[0].Items = spectest.With(o.Args[0].Items, name, pick("count()", call, call, call))
 			}
 		}
 		spec.Operators, streams = append(spec.Operators, o), append(streams, o.Name)

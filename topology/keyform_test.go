@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/weirstream/weir/tests/spectest"
 )
 
 // TestKeyForm gives records keys by an expression, and finds these keys again by what a person types.
@@ -65,7 +67,7 @@ func graphBy(t *testing.T, key string) *Graph {
 			{Name: "id", Text: "int"}, {Name: "price", Text: "float"}, {Name: "page", Text: "any"}, {Name: "tags", Text: "any"},
 		}}},
 		Operators: []OperatorSpec{
-			{Name: "count", From: []string{"in"}, Key: key, Aggregate: []NamedText{{Name: "n", Text: "count()"}}},
+			{Name: "count", From: []string{"in"}, Key: key, Args: spectest.Aggregate("n", "count()")},
 		},
 		Sinks: []SinkSpec{{Name: "out", Topic: "out", From: []string{"count"}}},
 	})

@@ -34,7 +34,7 @@ func TestAnAddedVerbOverIsComparedAsAWhole(t *testing.T) {
 	selecting := func(first, second string) *Blueprint {
 		rules := verb.Arg{Name: "select", Items: []verb.Arg{{Name: first, Text: first}, {Name: second, Text: second}}}
 		own := OperatorSpec{Key: "a", Args: []verb.Arg{{Name: v.Name, Items: []verb.Arg{rules}}}}
-		return graphWith(t, v, own, OperatorSpec{Key: "a", Aggregate: countAll}).Blueprint()
+		return graphWith(t, v, own, OperatorSpec{Key: "a", Args: countAll}).Blueprint()
 	}
 	before, err := ParseBlueprint([]byte(selecting("a", "b").Text()))
 	if err != nil {

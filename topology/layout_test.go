@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/tests/spectest"
 )
 
 // wideSpec has branches, unions, changes of the key, two sinks of one stream and a sink with one partition.
@@ -20,21 +21,15 @@ func wideSpec() Spec {
 			{Name: "b", Topic: "tb", Format: "json", OnError: "dead_letter", DeadLetter: "dead"},
 		},
 		Operators: []OperatorSpec{
-			{Name: "both", From: []string{"a", "b"}, Filter: `v >= 0`},
-			{Name: "shape", From: []string{"both"}, Map: []NamedText{{Name: "k", Text: "k"}, {Name: "v", Text: "v * 2"}}},
-			{
-				Name: "per_k", From: []string{"shape"}, Key: "k",
-				Aggregate: []NamedText{{Name: "n", Text: "count()"}, {Name: "total", Text: "sum(v)"}},
-			},
-			{Name: "big", From: []string{"per_k"}, Filter: "n > 2"},
-			{
-				Name: "per_parity", From: []string{"per_k", "big"}, Key: "n % 2",
-				Aggregate: []NamedText{{Name: "m", Text: "count()"}},
-			},
-			{Name: "each", From: []string{"both"}, FlatMap: "[v, v + 1]"},
+			{Name: "both", From: []string{"a", "b"}, Args: spectest.Filter(`v >= 0`)},
+			{Name: "shape", From: []string{"both"}, Args: spectest.Map("k", "k", "v", "v * 2")},
+			{Name: "per_k", From: []string{"shape"}, Key: "k", Args: spectest.Aggregate("n", "count()", "total", "sum(v)")},
+			{Name: "big", From: []string{"per_k"}, Args: spectest.Filter("n > 2")},
+			{Name: "per_parity", From: []string{"per_k", "big"}, Key: "n % 2", Args: spectest.Aggregate("m", "count()")},
+			{Name: "each", From: []string{"both"}, Args: spectest.FlatMap("[v, v + 1]")},
 			{
 				Name: "again", From: []string{"shape"}, Key: "k",
-				Aggregate: []NamedText{{Name: "last", Text: "last(v)"}}, Emit: "on_checkpoint",
+				Args: spectest.With(spectest.Aggregate("last", "last(v)"), "emit", "on_checkpoint"),
 			},
 		},
 		Sinks: []SinkSpec{

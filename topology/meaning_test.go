@@ -1,6 +1,10 @@
 package topology
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/weirstream/weir/tests/spectest"
+)
 
 // Checkpoints of release 049076b have these texts, although they do not list what the keys read.
 func TestMeaningsKeepTheirReleasedText(t *testing.T) {
@@ -9,8 +13,8 @@ func TestMeaningsKeepTheirReleasedText(t *testing.T) {
 		`value.c + "value"`: `value.c + "value" where a = x, ab = y, c = z`,
 		`value[c]`:          `value[c] where a = x, c = z`,
 	} {
-		columns := OperatorSpec{Map: []NamedText{{Name: "a", Text: "x"}, {Name: "ab", Text: "y"}, {Name: "c", Text: "z"}}}
-		g := compile(t, linear(nil, columns, OperatorSpec{Key: key, Aggregate: countAll}))
+		columns := OperatorSpec{Args: spectest.Map("a", "x", "ab", "y", "c", "z")}
+		g := compile(t, linear(nil, columns, OperatorSpec{Key: key, Args: countAll}))
 		if got := g.Operators[1].KeyMeans; got != want {
 			t.Errorf("%s means %q, want %q", key, got, want)
 		}

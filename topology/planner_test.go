@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/tests/spectest"
 )
 
 func countSpec() Spec {
@@ -15,7 +16,7 @@ func countSpec() Spec {
 		Job:     "j",
 		Sources: []SourceSpec{{Name: "in", Topic: "words"}},
 		Operators: []OperatorSpec{{
-			Name: "per_key", From: []string{"in"}, Key: "key", Aggregate: []NamedText{{Name: "count", Text: "count()"}},
+			Name: "per_key", From: []string{"in"}, Key: "key", Args: spectest.Aggregate("count", "count()"),
 		}},
 		Sinks: []SinkSpec{{Name: "out", Topic: "counts", From: []string{"per_key"}, Format: "int64"}},
 	}
@@ -47,11 +48,11 @@ func viewsSpec() Spec {
 			{Name: "views", Topic: "page-views", Format: "json", OnError: "dead_letter", DeadLetter: "dead"},
 		},
 		Operators: []OperatorSpec{
-			{Name: "valid", From: []string{"views"}, Filter: `status == 200 && user != ""`},
-			{Name: "per_page", From: []string{"valid"}, Key: "page", Aggregate: []NamedText{
-				{Name: "views", Text: "count()"}, {Name: "slowest", Text: "max(latency_ms)"},
-				{Name: "users", Text: "count_distinct(user)"}, {Name: "who", Text: "last(user)"},
-			}},
+			{Name: "valid", From: []string{"views"}, Args: spectest.Filter(`status == 200 && user != ""`)},
+			{Name: "per_page", From: []string{"valid"}, Key: "page", Args: spectest.Aggregate(
+				"views", "count()", "slowest", "max(latency_ms)",
+				"users", "count_distinct(user)", "who", "last(user)",
+			)},
 		},
 		Sinks: []SinkSpec{{Name: "counts", Topic: "page-counts", From: []string{"per_page"}, Key: "page", Format: "json"}},
 	}

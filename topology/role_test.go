@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/tests/spectest"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -17,13 +18,10 @@ func TestOwnersAndRoles(t *testing.T) {
 		{Name: "sink", From: []string{"in"}, Args: []verb.Arg{section("route", "time", "a > 1")}},
 		{
 			Name: "n", From: []string{"sink", "sink.time"}, Key: "a",
-			Aggregate: []NamedText{{Name: "c", Text: "count()"}}, Table: "true",
+			Args: spectest.Aggregate("c", "count()"), Table: "true",
 		},
 		{Name: "j", From: []string{"in"}, Key: "a", Args: []verb.Arg{section("join", "with", "n")}},
-		{
-			Name: "m", From: []string{"in"}, Map: []NamedText{{Name: "a", Text: "a"}}, OnError: "dead_letter",
-			DeadLetter: "dead",
-		},
+		{Name: "m", From: []string{"in"}, Args: spectest.Map("a", "a"), OnError: "dead_letter", DeadLetter: "dead"},
 	}
 	spec.Sinks = []SinkSpec{
 		{Name: "n", Topic: "out", From: []string{"n"}},

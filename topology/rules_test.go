@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/weirstream/weir/tests/spectest"
 )
 
 // restored returns the plan of spec that continues from a stored blueprint.
@@ -25,7 +27,7 @@ func restored(t *testing.T, spec Spec, stored *Blueprint) *Plan {
 
 func TestKeysFollowTheFormOfTheState(t *testing.T) {
 	const value = `{"o":{"b": 1.0, "a":2},"n":1234567890123456.78,"m":1234567.5,"s":"äöü","l":[0.10000000000000001]}`
-	by := func(key string) OperatorSpec { return OperatorSpec{Key: key, Aggregate: countAll} }
+	by := func(key string) OperatorSpec { return OperatorSpec{Key: key, Args: countAll} }
 	for _, c := range []struct {
 		operators         []OperatorSpec
 		canonical, legacy string
@@ -34,28 +36,19 @@ func TestKeysFollowTheFormOfTheState(t *testing.T) {
 		{[]OperatorSpec{by("n")}, "1234567890123456.78", "1234567890123456.8"},
 		{[]OperatorSpec{by("s[:2]")}, "äö", "ä"},
 		{
-			[]OperatorSpec{{Map: []NamedText{{Name: "k", Text: "string(m)"}}}, {Filter: "true"}, by("k")},
+			[]OperatorSpec{{Args: spectest.Map("k", "string(m)")}, {Args: spectest.Filter("true")}, by("k")},
 			"1234567.5", "1.2345675e+06",
 		},
+		{[]OperatorSpec{{Args: spectest.Map("topic", "string(m)")}, by("value.topic")}, "1234567.5", "1.2345675e+06"},
+		{[]OperatorSpec{{Args: spectest.Map("k", "string(m)")}, by("values(value)[0]")}, "1234567.5", "1.2345675e+06"},
 		{
-			[]OperatorSpec{{Map: []NamedText{{Name: "topic", Text: "string(m)"}}}, by("value.topic")},
+			[]OperatorSpec{{Key: "string(m)", Args: spectest.Filter("true")}, {Args: spectest.Map("k", "key")}, by("k")},
 			"1234567.5", "1.2345675e+06",
 		},
+		{[]OperatorSpec{{Key: "n", Args: spectest.Map("x", "1")}, by("n")}, "1234567890123456.78", "1234567890123456.8"},
+		{[]OperatorSpec{{Args: spectest.FlatMap("map(l, {{k: string(#)}})")}, by("k")}, "0.10000000000000001", "0.1"},
 		{
-			[]OperatorSpec{{Map: []NamedText{{Name: "k", Text: "string(m)"}}}, by("values(value)[0]")},
-			"1234567.5", "1.2345675e+06",
-		},
-		{
-			[]OperatorSpec{{Key: "string(m)", Filter: "true"}, {Map: []NamedText{{Name: "k", Text: "key"}}}, by("k")},
-			"1234567.5", "1.2345675e+06",
-		},
-		{
-			[]OperatorSpec{{Key: "n", Map: []NamedText{{Name: "x", Text: "1"}}}, by("n")}, "1234567890123456.78",
-			"1234567890123456.8",
-		},
-		{[]OperatorSpec{{FlatMap: "map(l, {{k: string(#)}})"}, by("k")}, "0.10000000000000001", "0.1"},
-		{
-			[]OperatorSpec{{Key: "key", Aggregate: []NamedText{{Name: "k", Text: "last(string(m))"}}}, by("k")},
+			[]OperatorSpec{{Key: "key", Args: spectest.Aggregate("k", "last(string(m))")}, by("k")},
 			"1234567.5", "1.2345675e+06",
 		},
 	} {
@@ -86,9 +79,9 @@ func TestKeysFollowTheFormOfTheState(t *testing.T) {
 
 func TestLegacyKeysLeaveOtherValuesExact(t *testing.T) {
 	spec := linear(nil,
-		OperatorSpec{Map: []NamedText{{Name: "k", Text: "n"}, {Name: "n", Text: "n"}, {Name: "o", Text: "o"}}},
+		OperatorSpec{Args: spectest.Map("k", "n", "n", "n", "o", "o")},
 		OperatorSpec{
-			Key: "value.k", Aggregate: []NamedText{{Name: "n", Text: "last(n)"}, {Name: "d", Text: "count_distinct(o)"}},
+			Key: "value.k", Args: spectest.Aggregate("n", "last(n)", "d", "count_distinct(o)"),
 		})
 	p := restored(t, spec, compile(t, spec).Blueprint())
 	out, _ := newRunner(t, p).results(`{"n":1234567890123456.78,"o":[1]}`, `{"n":1234567890123456.78,"o":[ 1 ]}`)
@@ -105,7 +98,7 @@ func TestKeyFormIsStoredOnlyWhereItMatters(t *testing.T) {
 		"key": false, "s": false, "n % 10": false, "f": false, `lower(s) + "/"`: false, "x": true, "[s, n]": true,
 		"string(n)": true, "s ?? x": true, "n > 1 ? s : x": true,
 	} {
-		p := plan(t, linear(fields, OperatorSpec{Key: key, Aggregate: countAll}), linearTopics, 1)
+		p := plan(t, linear(fields, OperatorSpec{Key: key, Args: countAll}), linearTopics, 1)
 		if got := len(p.CanonicalKeys()) > 0; got != want {
 			t.Errorf("key %s has a form: %t, want %t", key, got, want)
 		}
@@ -116,11 +109,11 @@ func TestKeyFormIsStoredOnlyWhereItMatters(t *testing.T) {
 }
 
 func TestNewOperatorsShareTheFormOfSharedKeys(t *testing.T) {
-	spec := linear(nil, OperatorSpec{Key: "o", Filter: "true"}, OperatorSpec{Key: "key", Aggregate: countAll})
+	spec := linear(nil, OperatorSpec{Key: "o", Args: spectest.Filter("true")}, OperatorSpec{Key: "key", Args: countAll})
 	stored := compile(t, spec).Blueprint()
 	spec.Operators = append(spec.Operators,
-		OperatorSpec{Name: "shares", From: []string{"op0"}, Key: "key", Aggregate: countAll},
-		OperatorSpec{Name: "own", From: []string{"in"}, Key: "o", Aggregate: countAll})
+		OperatorSpec{Name: "shares", From: []string{"op0"}, Key: "key", Args: countAll},
+		OperatorSpec{Name: "own", From: []string{"in"}, Key: "o", Args: countAll})
 	if got := restored(t, spec, stored).CanonicalKeys(); !slices.Equal(got, []string{"own"}) {
 		t.Errorf("canonical keys in %q, want only in own", got)
 	}
@@ -129,7 +122,7 @@ func TestNewOperatorsShareTheFormOfSharedKeys(t *testing.T) {
 func TestAKeyDoesNotBecomeADecimalUnnoticed(t *testing.T) {
 	blueprint := func(typ string) *Blueprint {
 		return compile(t, linear([]NamedText{{Name: "a", Text: typ}},
-			OperatorSpec{Map: []NamedText{{Name: "k", Text: "a"}}}, OperatorSpec{Key: "k", Aggregate: countAll})).Blueprint()
+			OperatorSpec{Args: spectest.Map("k", "a")}, OperatorSpec{Key: "k", Args: countAll})).Blueprint()
 	}
 	if list := Compare(blueprint("string"), blueprint("decimal"),
 		func(string) bool { return false }); len(list[1].Losses()) != 1 {
@@ -139,8 +132,8 @@ func TestAKeyDoesNotBecomeADecimalUnnoticed(t *testing.T) {
 
 func TestDecimalsBetweenOperators(t *testing.T) {
 	spec := linear([]NamedText{{Name: "k", Text: "decimal"}, {Name: "a", Text: "decimal"}},
-		OperatorSpec{Key: "k", Aggregate: []NamedText{{Name: "balance", Text: "sum(a)"}}},
-		OperatorSpec{Map: []NamedText{{Name: "due", Text: "balance * 0.1 + k"}, {Name: "all", Text: "value"}}})
+		OperatorSpec{Key: "k", Args: spectest.Aggregate("balance", "sum(a)")},
+		OperatorSpec{Args: spectest.Map("due", "balance * 0.1 + k", "all", "value")})
 	out, dead := newRunner(t, plan(t, spec, linearTopics, 2)).results(`{"k":1,"a":19.99}`, `{"k":"1.0","a":"5.01"}`,
 		`{"k":1,"a":"x"}`, `{"k":1e0,"a":-19.99}`)
 	want := []string{
@@ -150,9 +143,7 @@ func TestDecimalsBetweenOperators(t *testing.T) {
 	if !slices.Equal(out, want) || len(dead) != 1 {
 		t.Errorf("got %q and the errors %q, want %q and one error", out, dead, want)
 	}
-	_, faults := Compile(linear(nil, OperatorSpec{
-		Key: "key", Aggregate: []NamedText{{Name: "s", Text: "sum(decimal(a) ?? b)"}},
-	}))
+	_, faults := Compile(linear(nil, OperatorSpec{Key: "key", Args: spectest.Aggregate("s", "sum(decimal(a) ?? b)")}))
 	if len(faults) != 1 || !strings.Contains(faults[0].Message, "sum(decimal(...))") {
 		t.Errorf("a sum that would turn decimals into floats: %v", faults)
 	}

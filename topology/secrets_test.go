@@ -3,10 +3,12 @@ package topology
 import (
 	"strings"
 	"testing"
+
+	"github.com/weirstream/weir/tests/spectest"
 )
 
 func TestAPlanWithoutItsSecretsCannotRun(t *testing.T) {
-	spec := linear(nil, OperatorSpec{Filter: `hmacSHA256("a", secretFile("missing")) == a`})
+	spec := linear(nil, OperatorSpec{Args: spectest.Filter(`hmacSHA256("a", secretFile("missing")) == a`)})
 	if _, faults := Compile(spec); len(faults) != 1 {
 		t.Fatalf("faults: %v, want one for the missing file", faults)
 	}

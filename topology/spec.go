@@ -1,8 +1,6 @@
 package topology
 
-import (
-	"github.com/weirstream/weir/topology/internal/compile/written"
-)
+import "github.com/weirstream/weir/topology/internal/compile/written"
 
 // Spec is a pipeline as it is written: the logical graph before anything is checked. Lists keep the order of the file.
 type Spec = written.Spec
@@ -16,7 +14,7 @@ func DefaultCompilerSettings(sqlRules int) CompilerSettings { return written.Set
 // SourceSpec is a topic to read.
 type SourceSpec = written.SourceSpec
 
-// OperatorSpec is one step, with exactly one verb: Filter, Map, FlatMap, Aggregate, or one in Args.
+// OperatorSpec is one step, with exactly one verb in Args.
 type OperatorSpec = written.OperatorSpec
 
 // SinkSpec is a topic to write.

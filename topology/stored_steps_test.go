@@ -12,7 +12,7 @@ func keyedBy(t *testing.T, key string) *Blueprint {
 	return compile(t, Spec{
 		Job:       "job",
 		Sources:   []SourceSpec{{Name: "in", Topic: "in", Format: "json"}},
-		Operators: []OperatorSpec{{Name: "total", From: []string{"in"}, Key: key, Aggregate: countAll}},
+		Operators: []OperatorSpec{{Name: "total", From: []string{"in"}, Key: key, Args: countAll}},
 		Sinks:     []SinkSpec{{Name: "out", Topic: "out", From: []string{"total"}}},
 	}).Blueprint()
 }
@@ -42,7 +42,6 @@ func TestTheDurationsOfARetimeAreComparedByMeaning(t *testing.T) {
 	retimed := func(earlier string) *Blueprint {
 		return compiled(t, func(s *Spec) {
 			s.Sources[0].Time = section("time", "disorder", "5s")
-			s.Operators[0].Filter = ""
 			s.Operators[0].Args = []verb.Arg{
 				{Name: "retime", Items: []verb.Arg{{Name: "from", Text: "ms"}, {Name: "earlier", Text: earlier}}},
 			}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/tests/spectest"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -26,8 +27,8 @@ func stagedBlueprint(t *testing.T, edits ...func(*Spec)) *Blueprint {
 	spec := Spec{
 		Job: "job", Sources: []SourceSpec{{Name: "in", Topic: "in", Format: "json"}},
 		Operators: []OperatorSpec{
-			{Name: "quick", From: []string{"in"}, Filter: "ms < 10"},
-			{Name: "per_page", From: []string{"quick"}, Key: "page", Aggregate: []NamedText{{Name: "views", Text: "count()"}}},
+			{Name: "quick", From: []string{"in"}, Args: spectest.Filter("ms < 10")},
+			{Name: "per_page", From: []string{"quick"}, Key: "page", Args: spectest.Aggregate("views", "count()")},
 		},
 	}
 	for _, edit := range edits {
@@ -83,7 +84,7 @@ func TestCompareStages(t *testing.T) {
 			"pages_out: computed, the topic pages is filled", // the topic has the name of the operator
 		}},
 		"table unchanged": {edits{table, read}, edits{table, read}, []string{"in.rows: kept", "per_page: kept"}},
-		"filter changed": {edits{table, read}, edits{table, read, func(s *Spec) { s.Operators[0].Filter = "ms < 20" }},
+		"filter changed": {edits{table, read}, edits{table, read, func(s *Spec) { s.Operators[0].Args[0].Text = "ms < 20" }},
 			[]string{
 				"*in.rows: incompatible, per_page starts empty and would miss the stored rows; its input is not read again",
 				`*per_page: incompatible, its input is now computed with ms < 20 in place of ms < 10`,

@@ -5,15 +5,16 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/weirstream/weir/tests/spectest"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 )
 
 // keepingSpec has an aggregate that keeps texts, with operators behind it of which the last one goes to the sink.
 func keepingSpec(behind ...OperatorSpec) Spec {
 	latest := OperatorSpec{
-		Name: "latest", From: []string{"in"}, Key: "key", Aggregate: []NamedText{
-			{Name: "text", Text: "last(value)"}, {Name: "n", Text: "count()"}, {Name: "first", Text: "first(value)"},
-		},
+		Name: "latest", From: []string{"in"}, Key: "key", Args: spectest.Aggregate(
+			"text", "last(value)", "n", "count()", "first", "first(value)",
+		),
 	}
 	operators := append([]OperatorSpec{latest}, behind...)
 	return Spec{Job: "job", Sources: []SourceSpec{{Name: "in", Topic: "in", Format: "string"}}, Operators: operators,
@@ -21,7 +22,7 @@ func keepingSpec(behind ...OperatorSpec) Spec {
 }
 
 func mapOf(name, from, text string) OperatorSpec {
-	return OperatorSpec{Name: name, From: []string{from}, Map: []NamedText{{Text: text}}}
+	return OperatorSpec{Name: name, From: []string{from}, Args: spectest.MapValue(text)}
 }
 
 // TestRowsHaveWhatIsRead: the text that an aggregate keeps is in its rows only where something
@@ -45,17 +46,19 @@ func TestRowsHaveWhatIsRead(t *testing.T) {
 			keepingSpec(mapOf("more", "latest", "first"), mapOf("out", "latest", "n")), []string{"text"},
 		},
 		"what is behind a filter": {
-			keepingSpec(OperatorSpec{Name: "some", From: []string{"latest"}, Filter: `first != "x"`},
+			keepingSpec(OperatorSpec{Name: "some", From: []string{"latest"}, Args: spectest.Filter(`first != "x"`)},
 				mapOf("out", "some", "n")), []string{"text"},
 		},
-		"a sink behind a filter": {keepingSpec(OperatorSpec{Name: "some", From: []string{"latest"}, Filter: "n > 1"}), nil},
+		"a sink behind a filter": {
+			keepingSpec(OperatorSpec{Name: "some", From: []string{"latest"}, Args: spectest.Filter("n > 1")}), nil,
+		},
 		"a new key": {
 			keepingSpec(OperatorSpec{
-				Name: "out", From: []string{"latest"}, Key: "text", Aggregate: []NamedText{{Name: "n", Text: "count()"}},
+				Name: "out", From: []string{"latest"}, Key: "text", Args: spectest.Aggregate("n", "count()"),
 			}), []string{"first"},
 		},
 		"streams that become one": {
-			keepingSpec(twin, OperatorSpec{Name: "out", From: []string{"latest", "twin"}, Map: []NamedText{{Text: "n"}}}), nil,
+			keepingSpec(twin, OperatorSpec{Name: "out", From: []string{"latest", "twin"}, Args: spectest.MapValue("n")}), nil,
 		},
 		"rows of each checkpoint":  {emittedLater(keepingSpec(mapOf("out", "latest", "n"))), []string{"text", "first"}},
 		"dead letters have it all": {withDeadLetters(keepingSpec(mapOf("out", "latest", "n"))), nil},
@@ -81,7 +84,7 @@ func TestRowsHaveWhatIsRead(t *testing.T) {
 }
 
 func emittedLater(s Spec) Spec {
-	s.Operators[0].Emit = "on_checkpoint"
+	s.Operators[0].Args = spectest.With(s.Operators[0].Args, "emit", "on_checkpoint")
 	return s
 }
 

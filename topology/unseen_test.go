@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/tests/spectest"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -29,8 +30,8 @@ func TestUnseenNestedFields(t *testing.T) {
 		{[]OperatorSpec{drop("c.home.ctiy")}, `did you mean "c.home.city"?`},
 		{[]OperatorSpec{drop("d.phone")}, "the field d;"},
 		{[]OperatorSpec{set("c.emial", "sha256(c?.emial)")}, `did you mean "c.email"?`},
-		{[]OperatorSpec{{Filter: "c != 1"}, drop("c.phnoe")}, `did you mean "c.phone"?`},
-		{[]OperatorSpec{{Map: []NamedText{{Name: "c", Text: "c"}}}, drop("c.phnoe")}, `did you mean "c.phone"?`},
+		{[]OperatorSpec{{Args: spectest.Filter("c != 1")}, drop("c.phnoe")}, `did you mean "c.phone"?`},
+		{[]OperatorSpec{{Args: spectest.Map("c", "c")}, drop("c.phnoe")}, `did you mean "c.phone"?`},
 		{[]OperatorSpec{{Args: []verb.Arg{{Name: "drop", Items: bothNames}}}}, "keep both"},
 		{[]OperatorSpec{drop("c.home.city")}, ""},
 		{[]OperatorSpec{set("c.email", "sha256(c?.email)")}, ""},

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/weirstream/weir/tests/spectest"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 )
 
@@ -49,27 +50,25 @@ func (r *runner) results(values ...string) (out, dead []string) {
 	return out, dead
 }
 
-var countAll = []NamedText{{Name: "n", Text: "count()"}}
+var countAll = spectest.Aggregate("n", "count()")
 
 func TestInvalidJSONIsRejectedOnEveryWay(t *testing.T) {
 	fields := []NamedText{{Name: "a", Text: "int"}}
-	mapA := OperatorSpec{Map: []NamedText{{Name: "a", Text: "a"}}}
+	mapA := OperatorSpec{Args: spectest.Map("a", "a")}
 	keyedSink := linear(fields)
 	keyedSink.Sinks[0].Key = "topic"
 	for name, spec := range map[string]Spec{
 		"copy":                    linear(fields),
 		"copy with a new key":     keyedSink,
-		"filter on the key":       linear(fields, OperatorSpec{Filter: `key == "k"`}),
-		"filter that is decided":  linear(fields, OperatorSpec{Filter: `key == "k" or a > 0`}),
-		"filter on the key, map":  linear(fields, OperatorSpec{Filter: `key == "k"`}, mapA),
-		"constant map":            linear(fields, OperatorSpec{Map: []NamedText{{Name: "", Text: "1"}}}),
-		"whole value":             linear(fields, OperatorSpec{Map: []NamedText{{Name: "", Text: "value"}}}),
-		"flat_map":                linear(fields, OperatorSpec{FlatMap: "[key]"}),
-		"count":                   linear(fields, OperatorSpec{Key: "key", Aggregate: countAll}),
-		"count by topic with ttl": linear(fields, OperatorSpec{Key: "topic", Aggregate: countAll, TTL: "1h"}),
-		"sum by topic": linear(fields, OperatorSpec{
-			Key: "topic", Aggregate: []NamedText{{Name: "s", Text: "sum(a)"}},
-		}),
+		"filter on the key":       linear(fields, OperatorSpec{Args: spectest.Filter(`key == "k"`)}),
+		"filter that is decided":  linear(fields, OperatorSpec{Args: spectest.Filter(`key == "k" or a > 0`)}),
+		"filter on the key, map":  linear(fields, OperatorSpec{Args: spectest.Filter(`key == "k"`)}, mapA),
+		"constant map":            linear(fields, OperatorSpec{Args: spectest.MapValue("1")}),
+		"whole value":             linear(fields, OperatorSpec{Args: spectest.MapValue("value")}),
+		"flat_map":                linear(fields, OperatorSpec{Args: spectest.FlatMap("[key]")}),
+		"count":                   linear(fields, OperatorSpec{Key: "key", Args: countAll}),
+		"count by topic with ttl": linear(fields, OperatorSpec{Key: "topic", Args: spectest.With(countAll, "ttl", "1h")}),
+		"sum by topic":            linear(fields, OperatorSpec{Key: "topic", Args: spectest.Aggregate("s", "sum(a)")}),
 	} {
 		r := newRunner(t, plan(t, spec, linearTopics, 2))
 		for value, want := range map[string]string{
@@ -88,14 +87,15 @@ func TestInvalidJSONIsRejectedOnEveryWay(t *testing.T) {
 			t.Errorf("%s: a tombstone gave the errors %q", name, dead)
 		}
 	}
-	r := newRunner(t, plan(t, linear(nil, OperatorSpec{Filter: `key != "k"`}, mapA), linearTopics, 1))
+	r := newRunner(t, plan(t, linear(nil, OperatorSpec{Args: spectest.Filter(`key != "k"`)}, mapA), linearTopics, 1))
 	if _, dead := r.results("not json", "[]", "{}"); len(dead) != 1 {
 		t.Errorf("of the records that a filter drops, %d were rejected, want 1", len(dead))
 	}
 }
 
 func TestOnlyValuesOfTheSourceMustBeObjects(t *testing.T) {
-	spec := linear([]NamedText{{Name: "l", Text: "any"}}, OperatorSpec{FlatMap: "l"}, OperatorSpec{Filter: "true"})
+	spec := linear([]NamedText{{Name: "l", Text: "any"}},
+		OperatorSpec{Args: spectest.FlatMap("l")}, OperatorSpec{Args: spectest.Filter("true")})
 	spec.Operators[1].From = []string{"op0", "in"}
 	out, dead := newRunner(t, plan(t, spec, linearTopics, 1)).results(`{"l":[1.50]}`)
 	slices.Sort(out)
@@ -106,12 +106,12 @@ func TestOnlyValuesOfTheSourceMustBeObjects(t *testing.T) {
 
 // TestValidationAddsNoPass counts the steps of a pipeline that scan every record.
 func TestValidationAddsNoPass(t *testing.T) {
-	byKey, sum := OperatorSpec{Filter: `key != ""`}, []NamedText{{Name: "s", Text: "sum(a)"}}
+	byKey, sum := OperatorSpec{Args: spectest.Filter(`key != ""`)}, spectest.Aggregate("s", "sum(a)")
 	for i, operators := range [][]OperatorSpec{
-		{byKey}, {byKey, byKey}, {byKey, byKey, {Filter: "a > 0"}}, {{Filter: "a > 0"}, byKey},
-		{byKey, {Key: "a", Aggregate: countAll}},
-		{{Key: "topic", Aggregate: sum}}, {{Key: "topic", Aggregate: countAll}},
-		{{Key: "topic", Filter: "true"}, {Key: "key", Aggregate: sum}},
+		{byKey}, {byKey, byKey}, {byKey, byKey, {Args: spectest.Filter("a > 0")}}, {{Args: spectest.Filter("a > 0")}, byKey},
+		{byKey, {Key: "a", Args: countAll}},
+		{{Key: "topic", Args: sum}}, {{Key: "topic", Args: countAll}},
+		{{Key: "topic", Args: spectest.Filter("true")}, {Key: "key", Args: sum}},
 	} {
 		g, passes := compile(t, linear(nil, operators...)), 0
 		for i := range g.Operators {
@@ -151,31 +151,31 @@ func TestUnseenFields(t *testing.T) {
 		operator     OperatorSpec
 		values, want []string
 	}{
-		{OperatorSpec{Filter: "amout == 1"}, nil, nil},
+		{OperatorSpec{Args: spectest.Filter("amout == 1")}, nil, nil},
 		{
-			OperatorSpec{Filter: "amout == 1"}, []string{`{"amount":1}`, "", "bad", "{}"}, []string{
+			OperatorSpec{Args: spectest.Filter("amout == 1")}, []string{`{"amount":1}`, "", "bad", "{}"}, []string{
 				`operators.op0: no record of 2 has had the field amout; it reads as null, did you mean "amount"?`,
 			},
 		},
 		{
-			OperatorSpec{Filter: "(amount ?? amount_cents) == 1"}, []string{`{"amount_cents":1}`},
+			OperatorSpec{Args: spectest.Filter("(amount ?? amount_cents) == 1")}, []string{`{"amount_cents":1}`},
 			[]string{`the job also reads "amount_cents"; if the field was renamed, keep both`},
 		},
-		{OperatorSpec{Filter: "amount == 1"}, []string{"{}", `{"amount":null}`}, nil},
+		{OperatorSpec{Args: spectest.Filter("amount == 1")}, []string{"{}", `{"amount":null}`}, nil},
 		{
-			OperatorSpec{Filter: "amount > 0 || true"}, []string{`{"schema":{},"payload":{"amount":1}}`},
+			OperatorSpec{Args: spectest.Filter("amount > 0 || true")}, []string{`{"schema":{},"payload":{"amount":1}}`},
 			[]string{"Kafka Connect envelope: read payload.amount"},
 		},
 		{
-			OperatorSpec{Filter: `let x = decimal(a); x > len(key) and value?.topic == nil`}, []string{`{"a":1}`},
+			OperatorSpec{Args: spectest.Filter(`let x = decimal(a); x > len(key) and value?.topic == nil`)}, []string{`{"a":1}`},
 			[]string{"the field topic;"},
 		},
 		{
 			OperatorSpec{
-				Key: "id ?? 1", Aggregate: []NamedText{{Name: "l", Text: "last(id)"}, {Name: "m", Text: "max(v)"}},
+				Key: "id ?? 1", Args: spectest.Aggregate("l", "last(id)", "m", "max(v)"),
 			}, []string{"{}"}, []string{"the field id;", "the field v;"},
 		},
-		{OperatorSpec{Filter: "a == 1"}, slices.Repeat([]string{"{}"}, 2500), []string{"no record of 2048 "}},
+		{OperatorSpec{Args: spectest.Filter("a == 1")}, slices.Repeat([]string{"{}"}, 2500), []string{"no record of 2048 "}},
 	} {
 		g := compile(t, linear(nil, c.operator))
 		p, err := NewPlan(g, linearTopics, 2)

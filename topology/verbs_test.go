@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/tests/spectest"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/row"
@@ -172,8 +173,7 @@ func TestChangesOfAVerbWithState(t *testing.T) {
 		t.Fatal(err)
 	}
 	composite := once(func(c *verb.Compiled) { c.State = &onceState{verb.CompositeKeys} })
-	upstream := linear(nil, OperatorSpec{Map: []NamedText{{Name: "a", Text: "a"}, {Name: "b", Text: "b"}}},
-		onceSpec("a", "by", "b"))
+	upstream := linear(nil, OperatorSpec{Args: spectest.Map("a", "a", "b", "b")}, onceSpec("a", "by", "b"))
 	upstream.Operators[0].Name, upstream.Operators[1].From, upstream.Operators[1].Previously =
 		"first", []string{"first"}, "op0"
 	verbs, _ := NewRegistry(once(nil))
@@ -185,9 +185,9 @@ func TestChangesOfAVerbWithState(t *testing.T) {
 		`once.by was "b" and is now absent`:       graphWith(t, once(nil), onceSpec("a")),
 		`Keys was "0" and is now "1"`:             graphWith(t, composite, onceSpec("a", "by", "b")),
 		`the input was "json values"`:             reshaped,
-		"it is now a running aggregation":         graphWith(t, once(nil), OperatorSpec{Key: "a", Aggregate: countAll}),
-		"verb once, which this binary does not":   compile(t, linear(nil, OperatorSpec{Key: "a", Aggregate: countAll})),
-		"dropped, operator op0 has state of":      compile(t, linear(nil, OperatorSpec{Filter: "true"})),
+		"it is now a running aggregation":         graphWith(t, once(nil), OperatorSpec{Key: "a", Args: countAll}),
+		"verb once, which this binary does not":   compile(t, linear(nil, OperatorSpec{Key: "a", Args: countAll})),
+		"dropped, operator op0 has state of":      compile(t, linear(nil, OperatorSpec{Args: spectest.Filter("true")})),
 		"dropped, operator op0 has state of the ": compile(t, linear(nil)),
 	} {
 		list := Compare(before, now.Blueprint(), func(string) bool { return false })
@@ -216,7 +216,7 @@ func TestAMisplacedKeyFailsDespiteOnError(t *testing.T) {
 }
 
 func TestColumnsReachAndPassAVerb(t *testing.T) {
-	last := OperatorSpec{Key: "key", Aggregate: []NamedText{{Name: "text", Text: "last(a)"}}}
+	last := OperatorSpec{Key: "key", Args: spectest.Aggregate("text", "last(a)")}
 	onlyExpressions := once(func(c *verb.Compiled) { c.OnlyExpressions = true })
 	for _, v := range []verb.Verb{once(nil), onlyExpressions} {
 		got := valuesOf(t, runnerOf(t, graphWith(t, v, last, onceSpec("key"))), `{"a":"x"}`)
@@ -224,7 +224,7 @@ func TestColumnsReachAndPassAVerb(t *testing.T) {
 			t.Errorf("got %q", got)
 		}
 	}
-	constant := OperatorSpec{Map: []NamedText{{Name: "", Text: "1"}}}
+	constant := OperatorSpec{Args: spectest.MapValue("1")}
 	for unread, v := range map[bool]verb.Verb{false: once(nil), true: onlyExpressions} {
 		if got := graphWith(t, v, last, onceSpec("key"), constant).Operators[0].Out.Fields.Columns[0].Unread; got != unread {
 			t.Errorf("Unread is %v, want %v", got, unread)
@@ -238,7 +238,7 @@ func TestJSONIsValidatedBeforeAVerb(t *testing.T) {
 	})
 	onlyExpressions := once(func(c *verb.Compiled) { c.OnlyExpressions = true })
 	for _, v := range []verb.Verb{once(nil), onlyExpressions, ownLoop} {
-		for _, after := range [][]OperatorSpec{nil, {{Filter: "a == 1"}}} {
+		for _, after := range [][]OperatorSpec{nil, {{Args: spectest.Filter("a == 1")}}} {
 			g := graphWith(t, v, append([]OperatorSpec{onceSpec("key")}, after...)...)
 			if got := valuesOf(t, runnerOf(t, g), `{"a":`, `{"a":1}`); !slices.Equal(got, []string{`{"a":1}`}) {
 				t.Errorf("got %q, want only the valid record", got)
@@ -265,8 +265,8 @@ func TestLineageOfAVerbWithoutOrigins(t *testing.T) {
 		c.Output = &verb.Output{Format: format.Row, Columns: []verb.Column{{Name: "id", Type: row.String}}}
 	})
 	pipeline := func(field, by string) *Graph {
-		return graphWith(t, rows, OperatorSpec{Map: []NamedText{{Name: "x", Text: field}}}, onceSpec("", "by", by),
-			OperatorSpec{Key: "id", Aggregate: countAll})
+		return graphWith(t, rows, OperatorSpec{Args: spectest.Map("x", field)}, onceSpec("", "by", by),
+			OperatorSpec{Key: "id", Args: countAll})
 	}
 	g := pipeline("a", "x")
 	for _, changed := range []*Graph{pipeline("b", "x"), pipeline("a", "x + 1")} {

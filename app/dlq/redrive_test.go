@@ -16,6 +16,7 @@ import (
 	"github.com/weirstream/weir/internal/broker/scan"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/spectest"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -158,7 +159,7 @@ func TestRedriveToATopicOfAPattern(t *testing.T) {
 		Sources: []topology.SourceSpec{
 			{Name: "in", TopicPattern: "in|retry", Format: "json", OnError: "dead_letter", DeadLetter: "dead"},
 		},
-		Operators: []topology.OperatorSpec{{Name: "a", From: []string{"in"}, Filter: "x > 0"}},
+		Operators: []topology.OperatorSpec{{Name: "a", From: []string{"in"}, Args: spectest.Filter("x > 0")}},
 		Sinks:     []topology.SinkSpec{{Name: "out", Topic: "out", From: []string{"a"}}},
 	})
 	if len(faults) > 0 {

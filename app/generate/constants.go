@@ -47,7 +47,7 @@ func constantsOf(spec *topology.Spec) constants {
 			c.add(text)
 			c.addSQL(text)
 		}
-		c.addCopies(o.Map)
+		c.addCopies(o.Arg("map").Items)
 	}
 	return c
 }

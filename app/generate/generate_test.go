@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/app/trialschema"
+	"github.com/weirstream/weir/tests/spectest"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -29,7 +30,8 @@ func orders(t *testing.T, filter string) []order {
 			{Name: "at", Text: "int"}, {Name: "total", Text: "decimal"},
 		},
 	}
-	spec := &topology.Spec{Sources: []topology.SourceSpec{source}, Operators: []topology.OperatorSpec{{Filter: filter}}}
+	operator := topology.OperatorSpec{Args: spectest.Filter(filter)}
+	spec := &topology.Spec{Sources: []topology.SourceSpec{source}, Operators: []topology.OperatorSpec{operator}}
 	s, err := New(spec, 0, nil, new(trialschema.Encoder))
 	if err != nil {
 		t.Fatal(err)

@@ -39,13 +39,7 @@ func sqlParts(text string) (parts []*expr.Expr) {
 }
 
 // expressionsOf returns the texts of an operator that may be expressions.
-func expressionsOf(o *topology.OperatorSpec) []string {
-	texts := []string{o.Key, o.Filter, o.FlatMap}
-	for _, named := range slices.Concat(o.Map, o.Aggregate) {
-		texts = append(texts, named.Text)
-	}
-	return appendTexts(texts, o.Args)
-}
+func expressionsOf(o *topology.OperatorSpec) []string { return appendTexts([]string{o.Key}, o.Args) }
 
 func appendTexts(texts []string, args []verb.Arg) []string {
 	for _, a := range args {
@@ -65,7 +59,7 @@ func statedTypes(spec *topology.Spec, source *topology.SourceSpec) (fields, key 
 		o := &spec.Operators[i]
 		if slices.ContainsFunc(o.From, func(name string) bool { return unchanged[name] }) {
 			texts = append(texts, expressionsOf(o)...)
-			unchanged[o.Name] = o.Filter != ""
+			unchanged[o.Name] = o.Arg("filter").Text != ""
 		}
 	}
 
@@ -155,7 +149,7 @@ func uncast(e *expr.Expr) *expr.Expr {
 }
 
 // addCopies notes the fields of a map that only rename a field.
-func (c constants) addCopies(fields []topology.NamedText) {
+func (c constants) addCopies(fields []verb.Arg) {
 	for _, f := range fields {
 		if parts := sqlParts(f.Text); len(parts) > 0 {
 			c.origins[f.Name] = c.fieldOf(parts[0])

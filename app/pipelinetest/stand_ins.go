@@ -10,7 +10,6 @@ import (
 	"github.com/weirstream/weir/internal/report/clip"
 	"github.com/weirstream/weir/topology/invoke"
 	recordstep "github.com/weirstream/weir/topology/step"
-	"github.com/weirstream/weir/topology/verb"
 )
 
 // standIn replaces a function of a script by the answers that a test file lists.
@@ -83,7 +82,7 @@ func (p *parser) requireCalls(functions entry) {
 
 	var called []string
 	for _, o := range p.pipeline.spec.Operators {
-		name := verb.Arg{Items: o.Args}.Get("apply").Get("function").Text
+		name := o.Arg("apply").Get("function").Text
 		if name != "" && !slices.Contains(called, name) {
 			called = append(called, name)
 		}

@@ -81,7 +81,7 @@ func FuzzFieldNames(f *testing.F) {
 		if len(s.Fields) == 0 {
 			return
 		}
-		column, scope := c.Spec.Operators[0].Map[0], expression.NewScope(c.Graph.Sources[0].Shape)
+		column, scope := c.Spec.Operators[0].Arg("map").Items[0], expression.NewScope(c.Graph.Sources[0].Shape)
 		program, err := scope.Compile(column.Text)
 		if err != nil {
 			t.Fatal(err)

@@ -18,6 +18,7 @@ import (
 	"github.com/weirstream/weir/tests/faultnet"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/ports"
+	"github.com/weirstream/weir/tests/spectest"
 	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/tests/virtual/internal/rig"
 	"github.com/weirstream/weir/topology"
@@ -112,7 +113,7 @@ func (j *job) spec(copier string) topology.Spec {
 		Job:     "sim",
 		Sources: []topology.SourceSpec{{Name: "src", Topic: j.in, Format: "raw"}},
 		Operators: []topology.OperatorSpec{{Name: "count", From: []string{"src"}, Key: "key",
-			Aggregate: []topology.NamedText{{Name: "count", Text: "count()"}}}},
+			Args: spectest.Aggregate("count", "count()")}},
 		Sinks: []topology.SinkSpec{
 			{Name: "counts", Topic: j.outputs[0], From: []string{"count"}, Format: "int64"},
 			{Name: copier, Topic: j.outputs[1], From: []string{"src"}},

@@ -5,6 +5,7 @@ import (
 
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/tests/spectest"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -45,14 +46,8 @@ func TestPipelinesThatDoNotFit(t *testing.T) {
 				},
 			},
 			Operators: []topology.OperatorSpec{
-				{
-					Name: "slim", From: []string{"in"},
-					Map: []topology.NamedText{{Name: "user", Text: "user"}, {Name: "amount", Text: "amount"}},
-				},
-				{
-					Name: "big", From: []string{"slim"}, Key: "user",
-					Aggregate: []topology.NamedText{{Name: "n", Text: "count(amount > 100)"}},
-				},
+				{Name: "slim", From: []string{"in"}, Args: spectest.Map("user", "user", "amount", "amount")},
+				{Name: "big", From: []string{"slim"}, Key: "user", Args: spectest.Aggregate("n", "count(amount > 100)")},
 			},
 			Sinks: []topology.SinkSpec{{Name: "out", Topic: "out", From: []string{"big"}}},
 		})

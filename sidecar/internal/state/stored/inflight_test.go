@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/exchange"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/tests/spectest"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -69,10 +70,7 @@ func TestInFlightRecordsAreNotMisread(t *testing.T) {
 			Job: "job", Sources: []topology.SourceSpec{{Name: "in", Topic: "in", Format: "json"}},
 			Operators: []topology.OperatorSpec{
 				{Name: "s", From: []string{"in"}, Args: []verb.Arg{{Name: "set", Items: []verb.Arg{{Name: set, Text: "fee"}}}}},
-				{
-					Name: "total", From: []string{"s"}, Key: "shop",
-					Aggregate: []topology.NamedText{{Name: "n", Text: "sum(" + sum + ")"}},
-				},
+				{Name: "total", From: []string{"s"}, Key: "shop", Args: spectest.Aggregate("n", "sum("+sum+")")},
 			},
 			Sinks: []topology.SinkSpec{{Name: "out", Topic: "out", From: []string{"total"}}},
 		})
@@ -106,8 +104,8 @@ func TestInFlightRecordsFollowARespelledKey(t *testing.T) {
 		g, faults := topology.Compile(topology.Spec{
 			Job: "job", Sources: []topology.SourceSpec{{Name: "in", Topic: "in", Format: "json"}},
 			Operators: []topology.OperatorSpec{
-				{Name: "paid", From: []string{"in"}, Filter: condition},
-				{Name: "total", From: []string{"paid"}, Key: key, Aggregate: []topology.NamedText{{Name: "n", Text: sum}}},
+				{Name: "paid", From: []string{"in"}, Args: spectest.Filter(condition)},
+				{Name: "total", From: []string{"paid"}, Key: key, Args: spectest.Aggregate("n", sum)},
 			},
 			Sinks: []topology.SinkSpec{{Name: "out", Topic: "out", From: []string{"total"}}},
 		})

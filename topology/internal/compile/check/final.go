@@ -87,7 +87,7 @@ func (c *compilation) warnOfUnboundedState() {
 			}
 		}
 
-		if o.Rows != nil && !o.Compiled.MakesFinal && (verb.Arg{Items: o.Spec.AllArgs()}).Get("ttl").Given() {
+		if o.Rows != nil && !o.Compiled.MakesFinal && o.Spec.Arg("ttl").Given() {
 			warn("its table keeps the rows of expired keys forever; final: true removes them")
 		}
 		if join := c.silentJoinBefore(o); join != "" {

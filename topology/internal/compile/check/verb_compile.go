@@ -41,7 +41,7 @@ type verbCompilation struct {
 // keys. resultTypes and forgetKey read that field, and drop the type and the name of the old key.
 // addStages comes last, because the stages copy the finished shape.
 func (c *compilation) verb(path string, o written.OperatorSpec, node *dag.OperatorNode) bool {
-	given := o.AllArgs()
+	given := inStoredOrder(o.Args)
 	v := verbCompilation{compilation: c, node: node, definition: c.chooseVerb(path, given)}
 	if v.definition == nil {
 		return false
@@ -63,7 +63,8 @@ func (c *compilation) verb(path string, o written.OperatorSpec, node *dag.Operat
 	}
 	node.Scope = expression.NewScope(node.In)
 	v.args = args.Check(v.errorf, verb.Arg{Path: path, Items: given}, v.definition.Properties())
-	node.Spec = checkedSpec(o, v.args)
+	node.Spec = new(o)
+	node.Spec.Args = v.args.Items
 	// A call to a service sends an ID by which the service recognizes a retry. The ID comes from
 	// the record's offset, which all results of a flat_map share. So if the verb UsesIDs, each
 	// flat_map upstream (Numberers) must number its results.
@@ -117,6 +118,19 @@ func (c *compilation) verb(path string, o written.OperatorSpec, node *dag.Operat
 	forgetKey(node)
 	v.addStages(o)
 	return true
+}
+
+// inStoredOrder returns the arguments in the order in which a stored plan describes them: the keys
+// below first, and then the others as they are written. One of those keys without a value is absent.
+func inStoredOrder(given []verb.Arg) (ordered []verb.Arg) {
+	first := []string{"filter", "map", "flat_map", "aggregate", "emit", "ttl", "ttl_time"}
+	for _, key := range first {
+		if a := (verb.Arg{Items: given}).Get(key); a.Text != "" || len(a.Items) > 0 {
+			ordered = append(ordered, a)
+		}
+	}
+	isFirst := func(a verb.Arg) bool { return slices.Contains(first, a.Name) }
+	return append(ordered, slices.DeleteFunc(slices.Clone(given), isFirst)...)
 }
 
 // chooseVerb returns the only verb among given. Without one, an option may imply the verb, as drop
@@ -348,13 +362,4 @@ func (v *verbCompilation) anyOrigin(name string) *verb.Origin {
 		origin.Means += "; " + made + " = " + v.node.In.Made[made]
 	}
 	return origin
-}
-
-// checkedSpec returns a copy of o whose verb and options are all in Args, as validated arguments
-// that know their paths in the file.
-func checkedSpec(o written.OperatorSpec, checked verb.Arg) *written.OperatorSpec {
-	return &written.OperatorSpec{
-		Name: o.Name, Previously: o.Previously, From: o.From, Key: o.Key, Table: o.Table,
-		OnError: o.OnError, DeadLetter: o.DeadLetter, Args: checked.Items,
-	}
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 	"github.com/weirstream/weir/topology/internal/runtime/ordering"
 	"github.com/weirstream/weir/topology/internal/runtime/pace"
-	"github.com/weirstream/weir/topology/verb"
 )
 
 // With key: shop and last(price), the records of one shop may come from several partitions. Kafka
@@ -26,7 +25,7 @@ func (l *linter) arrivalOrder(o *dag.OperatorNode) {
 	// The problem needs a stream without event time, a key change, and a verb that depends on
 	// order.
 	case o.In.Timed, o.In.Table, !o.Lineage.Rekeyed, !followsOrder(o):
-	case verb.Arg{Items: o.Spec.Args}.Get(ordering.Option).Given():
+	case o.Spec.Arg(ordering.Option).Given():
 	case l.options.Generated != nil && l.options.Generated(o.Name):
 	default:
 		l.warn("operators."+o.Name, "its results depend on the order of arrival if a key has records in several "+

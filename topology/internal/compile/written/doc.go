@@ -6,5 +6,5 @@
 //
 // becomes this value, even if no source is called orders:
 //
-//	OperatorSpec{Name: "large", From: []string{"orders"}, Filter: "price > 100"}
+//	OperatorSpec{Name: "large", From: []string{"orders"}, Args: []verb.Arg{{Name: "filter", Text: "price > 100"}}}
 package written

@@ -99,8 +99,7 @@ type SourceSpec struct {
 	Fill verb.Arg
 }
 
-// OperatorSpec is one operator. A valid one has exactly one verb: Filter, Map, FlatMap, Aggregate,
-// or one in Args.
+// OperatorSpec is one operator.
 type OperatorSpec struct {
 	Name string
 	// Previously is the operator's former name. The operator inherits the state stored under it.
@@ -108,23 +107,16 @@ type OperatorSpec struct {
 	// From names sources and operators.
 	From []string
 	// Key is the expression of the new key, set before the verb is applied; empty keeps the record's key.
-	Key    string
-	Filter string
-	// Map is a row of named expressions, or a single expression without a name.
-	Map       []NamedText
-	FlatMap   string
-	Aggregate []NamedText
-	// Emit tells when an aggregate emits its results.
-	Emit string
-	// TTL is how long an aggregate keeps a key after its last record, as a duration such as 24h.
-	// TTLTime selects the clock: event (the default) or processing.
-	TTL, TTLTime        string
+	Key                 string
 	OnError, DeadLetter string
-	// Args holds the verb and the options that have no field above.
+	// Args holds the verb and its options. A valid operator has exactly one verb.
 	Args []verb.Arg
 	// Table is "true" to make the results a table, and "false" to make the changes of a table a stream.
 	Table string
 }
+
+// Arg returns the verb or the option with the given key.
+func (o *OperatorSpec) Arg(key string) verb.Arg { return verb.Arg{Items: o.Args}.Get(key) }
 
 // SinkSpec is a topic to write.
 type SinkSpec struct {
