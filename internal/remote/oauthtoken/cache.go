@@ -29,6 +29,10 @@ type Token struct {
 
 // Cache holds the token of one identity. Any goroutine may use it.
 type Cache struct {
+	// Eager is for a token that goes with each request. It is due after half of the time that it has
+	// left at a fetch, even a failed one, and nobody waits for a fetch while it is valid.
+	Eager bool
+
 	// fetching is a lock that is held during a fetch. A context can end the wait for it.
 	fetching chan struct{}
 	last     atomic.Pointer[outcome]
@@ -58,7 +62,7 @@ func (c *Cache) Get(
 	if !seen.isDue() && !stale(seen.Token) {
 		return seen.Token, nil
 	}
-	if time.Now().Before(seen.retry) {
+	if time.Now().Before(seen.retry) || c.Eager && len(c.fetching) > 0 && time.Now().Before(seen.Expiry) {
 		return seen.result()
 	}
 
@@ -68,17 +72,27 @@ func (c *Cache) Get(
 	case <-ctx.Done():
 		return Token{}, context.Cause(ctx)
 	}
-	if newer := c.last.Load(); newer != seen {
+	if newer := c.last.Load(); newer != seen && !newer.Asked.IsZero() {
 		return newer.result()
 	}
 
 	token, err := fetch(ctx)
 	next := seen.after(token, err)
+	if c.Eager {
+		next.renewal = next.Asked.Add(next.Expiry.Sub(next.Asked) / 2)
+	}
 	// The end of this caller's context is no answer for the other callers.
 	if err == nil || ctx.Err() == nil {
 		c.last.Store(next)
 	}
 	return next.result()
+}
+
+// Forget drops a token that a service has rejected, unless it is replaced already.
+func (c *Cache) Forget(text string) {
+	if last := c.last.Load(); last.Text == text {
+		c.last.CompareAndSwap(last, &outcome{Token: Token{Serial: last.Serial}})
+	}
 }
 
 func (o *outcome) isDue() bool {

@@ -1,5 +1,6 @@
 // Package oauthtoken gets the access tokens of OAuth 2 for the brokers and for the schema registry.
-// A Client makes the requests, a Cache decides when to make one, and an Error explains a failure.
+// A Client makes the requests, a Cache decides when to make one, and an Error explains a failure. The
+// logins of cloud stores use only the Cache.
 //
 // Token endpoints are written for Kafka's Java client, which reads a response as JSON whatever its
 // content type, takes access_token or else id_token, and finds the expiry in the token itself.

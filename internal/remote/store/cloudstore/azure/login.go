@@ -16,6 +16,8 @@ import (
 	"strconv"
 	"strings"
 
+	"golang.org/x/oauth2"
+
 	"github.com/weirstream/weir/internal/remote/secret"
 	"github.com/weirstream/weir/internal/remote/store/cloud"
 	"github.com/weirstream/weir/internal/remote/store/cloudstore/rest"
@@ -143,16 +145,16 @@ type identity struct {
 }
 
 func (id identity) withSecret(clientSecret secret.Password) *rest.Tokens {
-	return rest.NewTokens("the service principal", func(ctx context.Context) (rest.Token, error) {
+	return rest.NewTokens("the service principal", func(ctx context.Context) (*oauth2.Token, error) {
 		return id.fetchFromEntra(ctx, url.Values{"client_secret": {current(clientSecret)}})
 	})
 }
 
 // fetchFederated exchanges the pod's token, which Kubernetes renews in its file.
-func (id identity) fetchFederated(ctx context.Context) (rest.Token, error) {
+func (id identity) fetchFederated(ctx context.Context) (*oauth2.Token, error) {
 	assertion, err := secret.Read(os.Getenv(federatedVariable))
 	if err != nil {
-		return rest.Token{}, rest.RejectionError{Cause: fmt.Errorf("%s: %w", federatedVariable, err)}
+		return nil, rest.RejectionError{Cause: fmt.Errorf("%s: %w", federatedVariable, err)}
 	}
 	return id.fetchFromEntra(ctx, url.Values{
 		"client_assertion":      {secret.Trim(assertion)},
@@ -161,9 +163,9 @@ func (id identity) fetchFederated(ctx context.Context) (rest.Token, error) {
 }
 
 // fetchFromEntra uses the client credentials grant. form has the proof of the identity.
-func (id identity) fetchFromEntra(ctx context.Context, form url.Values) (rest.Token, error) {
+func (id identity) fetchFromEntra(ctx context.Context, form url.Values) (*oauth2.Token, error) {
 	if id.tenantID == "" || id.clientID == "" {
-		return rest.Token{}, rest.RejectionError{Cause: errors.New("checkpoint.azure.tenant_id or client_id is missing")}
+		return nil, rest.RejectionError{Cause: errors.New("checkpoint.azure.tenant_id or client_id is missing")}
 	}
 	form.Set("grant_type", "client_credentials")
 	form.Set("client_id", id.clientID)
@@ -174,7 +176,7 @@ func (id identity) fetchFromEntra(ctx context.Context, form url.Values) (rest.To
 	address := authority + "/" + url.PathEscape(id.tenantID) + "/oauth2/v2.0/token"
 	r, err := rest.NewRequest(ctx, http.MethodPost, address, nil, strings.NewReader(body), int64(len(body)))
 	if err != nil {
-		return rest.Token{}, err
+		return nil, err
 	}
 	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	return id.client.FetchToken(r)
@@ -182,7 +184,7 @@ func (id identity) fetchFromEntra(ctx context.Context, form url.Values) (rest.To
 
 // fetchManaged asks the identity endpoint of Container Apps and App Service, or else the metadata
 // service of a virtual machine.
-func (id identity) fetchManaged(ctx context.Context) (rest.Token, error) {
+func (id identity) fetchManaged(ctx context.Context) (*oauth2.Token, error) {
 	host := cmp.Or(os.Getenv("AZURE_POD_IDENTITY_AUTHORITY_HOST"), "http://169.254.169.254")
 	address := strings.TrimSuffix(host, "/") + "/metadata/identity/oauth2/token"
 	query := url.Values{"resource": {resource}, "api-version": {"2018-02-01"}}
@@ -197,7 +199,7 @@ func (id identity) fetchManaged(ctx context.Context) (rest.Token, error) {
 
 	r, err := rest.NewRequest(ctx, http.MethodGet, address, query, nil, 0)
 	if err != nil {
-		return rest.Token{}, err
+		return nil, err
 	}
 	r.Header = header
 	return id.client.FetchToken(r)

@@ -1,7 +1,6 @@
 package gcs
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -29,7 +28,7 @@ const (
 func login(client *rest.Client, access cloud.GoogleAccess) (_ *rest.Tokens, hint string) {
 	fromFile := func(setting, path string) (*rest.Tokens, string) {
 		file := secret.New(secret.Source{Setting: setting, Paths: []string{path}}, parseCredentials)
-		fetch := func(ctx context.Context) (rest.Token, error) { return fetchWithFile(ctx, client, file) }
+		fetch := func(ctx context.Context) (*oauth2.Token, error) { return fetchWithFile(ctx, client, file) }
 		return rest.NewTokens("the credentials file", fetch), "check " + setting + ", and the clock of this machine"
 	}
 	switch {
@@ -42,7 +41,7 @@ func login(client *rest.Client, access cloud.GoogleAccess) (_ *rest.Tokens, hint
 	case gcloudFile() != "":
 		return fromFile("the login of gcloud", gcloudFile())
 	}
-	fetch := func(ctx context.Context) (rest.Token, error) { return fetchFromMetadata(ctx, client) }
+	fetch := func(ctx context.Context) (*oauth2.Token, error) { return fetchFromMetadata(ctx, client) }
 	return rest.NewTokens("the metadata server", fetch), "give the pod or machine a service account, or set " + fileSetting
 }
 
@@ -58,12 +57,12 @@ func gcloudFile() string {
 }
 
 // fetchFromMetadata gets a token of the pod's or machine's service account.
-func fetchFromMetadata(ctx context.Context, client *rest.Client) (rest.Token, error) {
+func fetchFromMetadata(ctx context.Context, client *rest.Client) (*oauth2.Token, error) {
 	host := cmp.Or(os.Getenv("GCE_METADATA_HOST"), "169.254.169.254")
 	address := "http://" + host + "/computeMetadata/v1/instance/service-accounts/default/token"
 	r, err := rest.NewRequest(ctx, http.MethodGet, address, nil, nil, 0)
 	if err != nil {
-		return rest.Token{}, err
+		return nil, err
 	}
 	r.Header.Set("Metadata-Flavor", "Google")
 	return client.FetchToken(r)
@@ -76,7 +75,7 @@ type credentials struct {
 }
 
 func parseCredentials(contents [][]byte) (credentials, error) {
-	c := credentials{text: bytes.TrimPrefix(contents[0], []byte("\ufeff"))}
+	c := credentials{text: contents[0]}
 	if json.Unmarshal(c.text, &c) != nil || c.Type == "" {
 		return c, errors.New("it is no credentials file of Google, expected a JSON object with the field type")
 	}
@@ -87,10 +86,10 @@ func parseCredentials(contents [][]byte) (credentials, error) {
 var errUnusable = errors.New("the file gives no token; check its type, its key and any file or URL that it names")
 
 // fetchWithFile gets a new token with the current content of a credentials file.
-func fetchWithFile(ctx context.Context, client *rest.Client, file *secret.File[credentials]) (rest.Token, error) {
+func fetchWithFile(ctx context.Context, client *rest.Client, file *secret.File[credentials]) (*oauth2.Token, error) {
 	c, err := file.Get()
 	if err != nil {
-		return rest.Token{}, rest.RejectionError{Cause: err}
+		return nil, rest.RejectionError{Cause: err}
 	}
 
 	exchange := &exchange{ctx: ctx, client: client}
@@ -106,13 +105,13 @@ func fetchWithFile(ctx context.Context, client *rest.Client, file *secret.File[c
 	}
 	switch {
 	case err == nil:
-		return rest.Token{Value: token.AccessToken, Expiry: token.Expiry}, nil
+		return token, nil
 	case exchange.failure != nil:
-		return rest.Token{}, exchange.failure
+		return nil, exchange.failure
 	case exchange.answered: // perhaps by a proxy
-		return rest.Token{}, errUnusable
+		return nil, errUnusable
 	}
-	return rest.Token{}, rest.RejectionError{Cause: errUnusable}
+	return nil, rest.RejectionError{Cause: errUnusable}
 }
 
 // exchange carries the requests that package google makes for one token. It gives each the context,

@@ -7,16 +7,14 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
-	"sync/atomic"
 	"time"
+
+	"golang.org/x/oauth2"
+
+	"github.com/weirstream/weir/internal/remote/oauthtoken"
 )
 
-// Token is an OAuth access token. A zero Expiry stands for defaultLifetime.
-type Token struct {
-	Value  string
-	Expiry time.Time
-}
-
+// defaultLifetime is that of a token without an expiry.
 const defaultLifetime = 10 * time.Minute
 
 // LoginError means that no access token could be had.
@@ -34,81 +32,48 @@ func (e *LoginError) Error() string { return fmt.Sprintf("%s: %v", e.Source, e.C
 // Unwrap returns the cause.
 func (e *LoginError) Unwrap() error { return e.Cause }
 
-// Tokens keeps an access token fresh. It starts no goroutine: the first request after half of the
-// token's lifetime gets the next one. If that fails, the old token stays in use until it expires,
-// and the next try comes after half of the time that is left.
+// Tokens authorizes requests with a cached access token.
 type Tokens struct {
 	source string
-	fetch  func(context.Context) (Token, error)
-	// turn has an element while a goroutine fetches a token.
-	turn    chan struct{}
-	current atomic.Pointer[heldToken]
-}
-
-type heldToken struct {
-	Token
-	renewAt time.Time
+	fetch  func(context.Context) (*oauth2.Token, error)
+	cache  *oauthtoken.Cache
 }
 
 // NewTokens returns tokens that come from fetch. source names their origin in errors.
-func NewTokens(source string, fetch func(context.Context) (Token, error)) *Tokens {
-	return &Tokens{source: source, fetch: fetch, turn: make(chan struct{}, 1)}
+func NewTokens(source string, fetch func(context.Context) (*oauth2.Token, error)) *Tokens {
+	t := &Tokens{source: source, fetch: fetch, cache: oauthtoken.NewCache()}
+	t.cache.Eager = true
+	return t
 }
 
 // Authorize adds a token to r.
 func (t *Tokens) Authorize(r *http.Request) error {
-	token, err := t.get(r.Context())
+	token, err := t.cache.Get(r.Context(), t.renew, func(oauthtoken.Token) bool { return false })
 	if err != nil {
 		return err
 	}
-	r.Header.Set("Authorization", "Bearer "+token.Value)
+	r.Header.Set("Authorization", "Bearer "+token.Text)
 	return nil
 }
 
 // Forget drops the token of a request that the service has rejected, unless it is replaced already.
 func (t *Tokens) Forget(r *http.Request) {
-	if held := t.current.Load(); held != nil && r.Header.Get("Authorization") == "Bearer "+held.Value {
-		t.current.CompareAndSwap(held, nil)
-	}
+	t.cache.Forget(strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer "))
 }
 
-func (t *Tokens) get(ctx context.Context) (Token, error) {
-	// While one goroutine renews a valid token, the others do not wait for it.
-	if held := t.current.Load(); held.isValid() && (len(t.turn) > 0 || time.Now().Before(held.renewAt)) {
-		return held.Token, nil
-	}
-	select {
-	case t.turn <- struct{}{}:
-		defer func() { <-t.turn }()
-		return t.renew(ctx)
-	case <-ctx.Done():
-		return Token{}, context.Cause(ctx)
-	}
-}
-
-func (h *heldToken) isValid() bool { return h != nil && time.Now().Before(h.Expiry) }
-
-// renew fetches a token, unless another goroutine has just done so.
-func (t *Tokens) renew(ctx context.Context) (Token, error) {
-	old := t.current.Load()
-	if old != nil && time.Now().Before(old.renewAt) {
-		return old.Token, nil
-	}
-
+// renew fetches a token, and checks it.
+func (t *Tokens) renew(ctx context.Context) (*oauth2.Token, error) {
 	token, err := t.fetch(ctx)
 	// The transport's error for an invalid header could quote the token.
-	if err == nil && (token.Value == "" || strings.ContainsFunc(token.Value, isNotPrintable)) {
+	if err == nil && (token.AccessToken == "" || strings.ContainsFunc(token.AccessToken, isNotPrintable)) {
 		err = errNoToken
 	}
-	switch {
-	case err != nil && !old.isValid():
-		return Token{}, &LoginError{Source: t.source, Rejected: errors.As(err, new(RejectionError)), Cause: err}
-	case err != nil:
-		token = old.Token
-	case token.Expiry.IsZero():
+	if err != nil {
+		return nil, &LoginError{Source: t.source, Rejected: errors.As(err, new(RejectionError)), Cause: err}
+	}
+	if token.Expiry.IsZero() {
 		token.Expiry = time.Now().Add(defaultLifetime)
 	}
-	t.current.Store(&heldToken{token, time.Now().Add(time.Until(token.Expiry) / 2)})
 	return token, nil
 }
 
@@ -148,14 +113,14 @@ func (c *Client) SendLogin(r *http.Request) (*http.Response, error) {
 }
 
 // FetchToken makes one request whose response is a token in JSON.
-func (c *Client) FetchToken(r *http.Request) (Token, error) {
+func (c *Client) FetchToken(r *http.Request) (*oauth2.Token, error) {
 	response, err := c.SendLogin(r)
 	if err != nil {
-		return Token{}, err
+		return nil, err
 	}
 	text, err := ReadDocument(response)
 	if err != nil {
-		return Token{}, err
+		return nil, err
 	}
 
 	// Azure's metadata services send the numbers as strings, and some send only expires_on.
@@ -165,9 +130,9 @@ func (c *Client) FetchToken(r *http.Request) (Token, error) {
 		ExpiresOn json.Number `json:"expires_on"`
 	}
 	if json.Unmarshal(text, &body) != nil {
-		return Token{}, errNoToken
+		return nil, errNoToken
 	}
-	token := Token{Value: body.Value}
+	token := &oauth2.Token{AccessToken: body.Value}
 	if seconds, err := body.ExpiresIn.Int64(); err == nil {
 		token.Expiry = time.Now().Add(time.Duration(seconds) * time.Second)
 	} else if seconds, err := body.ExpiresOn.Int64(); err == nil {

@@ -6,9 +6,12 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"golang.org/x/oauth2"
 
 	"github.com/weirstream/weir/internal/remote/store/cloud"
 )
@@ -17,15 +20,19 @@ func TestATokenIsRenewedEarlyAndOutlastsAnOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var fetches int
 		var outage error
-		tokens := NewTokens("test", func(context.Context) (Token, error) {
+		var r *http.Request
+		tokens := NewTokens("test", func(context.Context) (*oauth2.Token, error) {
 			fetches++
-			return Token{fmt.Sprint("t", fetches), time.Now().Add(time.Hour)}, outage
+			return &oauth2.Token{AccessToken: fmt.Sprint("t", fetches), Expiry: time.Now().Add(time.Hour)}, outage
 		})
 		expect := func(after time.Duration, want string, wantFetches int) {
 			t.Helper()
 			time.Sleep(after)
-			if got, err := tokens.get(t.Context()); got.Value != want || fetches != wantFetches || (err == nil) != (want != "") {
-				t.Fatalf("got %q, %v after %d fetches, want %q after %d", got.Value, err, fetches, want, wantFetches)
+			r = httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/", nil)
+			err := tokens.Authorize(r)
+			got := strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer ")
+			if got != want || fetches != wantFetches || (err == nil) != (want != "") {
+				t.Fatalf("got %q, %v after %d fetches, want %q after %d", got, err, fetches, want, wantFetches)
 			}
 		}
 		expect(0, "t1", 1)
@@ -38,6 +45,8 @@ func TestATokenIsRenewedEarlyAndOutlastsAnOutage(t *testing.T) {
 		expect(15*time.Minute, "", 5)
 		outage = nil
 		expect(0, "t6", 6)
+		tokens.Forget(r)
+		expect(0, "t7", 7)
 	})
 }
 
@@ -54,7 +63,8 @@ func TestTheExpiryOfATokenHasSeveralForms(t *testing.T) {
 			t.Fatal(err)
 		}
 		r, _ := NewRequest(t.Context(), http.MethodGet, server.URL, nil, nil, 0)
-		if token, err := client.FetchToken(r); token.Value != "t" || token.Expiry.Sub(inAnHour).Abs() > time.Minute {
+		if token, err := client.FetchToken(r); err != nil || token.AccessToken != "t" ||
+			token.Expiry.Sub(inAnHour).Abs() > time.Minute {
 			t.Errorf("%s gives %+v, %v", field, token, err)
 		}
 	}
