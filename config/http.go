@@ -6,9 +6,7 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"io"
 	"net"
-	"os"
 	"strconv"
 	"strings"
 
@@ -72,24 +70,18 @@ func CheckToken(token string) error {
 		return fmt.Errorf("must have %d to %d characters; generate one with openssl rand -hex 32", minToken, maxToken)
 	}
 	if strings.ContainsFunc(token, func(r rune) bool { return r <= ' ' || r > '~' }) {
-		return errors.New("must be one line of printable ASCII characters, without spaces or a byte order mark")
+		return errors.New("must be one line of printable ASCII characters, without spaces")
 	}
 	return nil
 }
 
 // ReadToken returns the token in a file, without the line break at its end.
 func ReadToken(file string) (string, error) {
-	f, err := os.Open(file)
-	if err != nil {
-		return "", secret.HidePath(err)
-	}
-	defer f.Close()
-	// The limit leaves room for line breaks, and lets CheckToken see that a token is too long.
-	content, err := io.ReadAll(io.LimitReader(f, 2*maxToken))
+	content, err := secret.ReadOnce(file)
 	if err != nil {
 		return "", err
 	}
-	token := strings.TrimRight(string(content), "\r\n")
+	token := secret.Trim(content)
 	if err := CheckToken(token); err != nil {
 		return "", fmt.Errorf("the token in %s %w", file, err)
 	}

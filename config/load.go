@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -425,9 +424,9 @@ func (l *layers) secret(k *Key, c *Config) {
 		l.fault(k.FileTwin(), origin, "conflicts with "+k.Path+", expected one of them")
 		return
 	}
-	text, err := os.ReadFile(filepath.Clean(twin))
+	text, err := secret.ReadOnce(twin)
 	if err != nil {
-		l.fault(k.FileTwin(), origin, "the file cannot be read: "+secret.HidePath(err).Error())
+		l.fault(k.FileTwin(), origin, "the file cannot be read: "+err.Error())
 		l.doc.markUnresolved(len(l.doc.faults) - 1)
 		l.faulty[k.Path] = true
 		return

@@ -134,7 +134,7 @@ func TestPipelineFilesAsPeopleSaveThem(t *testing.T) {
 	for name, variant := range map[string]string{
 		"BOM": "\ufeff" + text, "CRLF": crlf, "CR": strings.ReplaceAll(text, "\n", "\r"),
 		"UTF-16LE": wide(binary.LittleEndian, "\ufeff"+crlf), "UTF-16BE": wide(binary.BigEndian, "\ufeff"+text),
-		"UTF-16 without BOM": wide(binary.LittleEndian, text), "trailing spaces": strings.ReplaceAll(text, "\n", " \n"),
+		"trailing spaces": strings.ReplaceAll(text, "\n", " \n"),
 	} {
 		if got := parse(t, variant); !reflect.DeepEqual(got.Spec, want.Spec) ||
 			!reflect.DeepEqual(got.Settings(), want.Settings()) {

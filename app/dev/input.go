@@ -110,11 +110,11 @@ func parse(f File, data []byte, partitions int32) (*Input, error) {
 	var pieces []piece
 	switch {
 	case extension == ".tsv" && !f.Envelopes:
-		return in, in.addRows(splitLines(text, f.JSON), f, partitions)
+		return in, in.addRows(splitLines(text), f, partitions)
 	case f.JSON || f.Envelopes || extension == ".json":
 		pieces, err = in.splitJSON(text, f.Envelopes || extension == ".json")
 	default:
-		pieces = splitLines(text, false)
+		pieces = splitLines(text)
 	}
 	switch {
 	case err != nil:
@@ -125,12 +125,8 @@ func parse(f File, data []byte, partitions int32) (*Input, error) {
 	return in, in.addValues(pieces, partitions)
 }
 
-// splitLines returns the lines that are not blank. With fenced, it also omits a Markdown code
-// fence around the whole text.
-func splitLines(text []byte, fenced bool) []piece {
-	if fenced {
-		text = withoutFence(text)
-	}
+// splitLines returns the lines that are not blank.
+func splitLines(text []byte) []piece {
 	var pieces []piece
 	number := 0
 	for line := range bytes.Lines(text) {
@@ -146,16 +142,6 @@ func splitLines(text []byte, fenced bool) []piece {
 const whitespace = " \t\r\n"
 
 func isBlank(text []byte) bool { return len(bytes.TrimLeft(text, whitespace)) == 0 }
-
-// withoutFence removes a Markdown code fence around text. The line numbers stay the same.
-func withoutFence(text []byte) []byte {
-	inner, closed := bytes.CutSuffix(bytes.TrimRight(text, whitespace), []byte("\n```"))
-	// The line break after the opening fence stays, so that the fence still counts as a line.
-	if start := bytes.IndexByte(inner, '\n'); closed && start >= 0 && bytes.HasPrefix(inner, []byte("```")) {
-		return inner[start:]
-	}
-	return text
-}
 
 // addValues adds each piece as the value of a record without a key.
 func (in *Input) addValues(pieces []piece, partitions int32) error {

@@ -43,7 +43,9 @@ func TestFilesAsPeopleSaveThem(t *testing.T) {
 		{"CR", "f.jsonl", a + "\r" + b + "\r", []string{"1 " + a, "2 " + b}, ""},
 		{"UTF-16", "f.jsonl", "\xff\xfe{\x00}\x00\r\x00\n\x00", []string{"1 {}"}, ""},
 		{"blank lines", "f.jsonl", "\n" + a + "\n \t\n" + b + "\n\n", []string{"2 " + a, "4 " + b}, ""},
-		{"code fence", "f.jsonl", "```json\n" + a + "\n```\n", []string{"2 " + a}, ""},
+		{"no indentation", "f.jsonl", "{\"a\":[\n" + a + "\n]}\n" + b, []string{`1 {"a":[` + a + "]}", "4 " + b}, ""},
+		{"text behind an object", "f.jsonl", a + `,"b":2}`, []string{"1 " + a + `,"b":2}`}, ""},
+		{"array of any values", "f.json", `[1,"],", [2],null]`, []string{"1 1", `1 "],"`, "1 [2]", "1 null"}, ""},
 		{"spacing is kept", "f.jsonl", `{"a": 1}`, []string{`1 {"a": 1}`}, ""},
 		{"pretty-printed", "f.jsonl", "{\n  \"a\": 1\n}\n{\"a\":\n\n2.50}\n" + a, []string{"1 " + a, "4 " + b, "7 " + a}, ""},
 		{"array", "f.JSON", "[" + a + ",\n\n " + b + "]", []string{"1 " + a, "3 " + b}, ""},
@@ -70,7 +72,6 @@ func TestFilesAsPeopleSaveThem(t *testing.T) {
 		{"third column", "f.tsv", "k\t1\tw\n", []string{"1 k=1\tw"}, "f.tsv:1: the line has more than two columns"},
 		{"no tab", "f.tsv", "k;1\nk;2\n", []string{"1 k;1", "2 k;2"}, "f.tsv:1: the line has no tab"},
 		{"space in a key", "f.tsv", "k \t1\n", []string{"1 k =1"}, "f.tsv:1: the key starts or ends with a space"},
-		{"spreadsheet", "f.TSV", "\"k\"\t\"{\"\"a\"\":1}\"\t\nl\t\"x\"\n", []string{"1 k=" + a, "2 l=x"}, ""},
 		{"JSON strings", "f.tsv", "\"k\"\t\"{}\"\n", []string{`1 "k"="{}"`}, ""},
 	} {
 		in := mustParse(t, File{Path: c.path, JSON: true}, c.text, 1)
@@ -168,7 +169,9 @@ func TestErrorsNameTheLine(t *testing.T) {
 		{File{Path: "f.json"}, "[\n{}\n\n", "f.json:2: the JSON array is invalid"},
 		{File{Path: "f"}, "one\n\n" + strings.Repeat("x", maxRecord+1), "f:3: the record has 16777217 bytes"},
 		{File{Path: "f"}, strings.Repeat("\n", maxRecords+1), "f: the file has more than 10000000 lines"},
-		{File{Path: "f"}, "\xff\xfe\x00\x00", "f: the file is encoded in UTF-32"},
+		{File{Path: "f"}, "\xff\xfe\x00\x00", "f: the file starts with a zero byte, as UTF-32"},
+		{File{Path: "f.json"}, "```json\n[]\n```", "f.json:1: the line is a Markdown code fence"},
+		{File{Path: "f.tsv", JSON: true}, "k\t" + `"{""a"":1}"`, "f.tsv:1: the value has the quotes of a spreadsheet"},
 		{records, "{\"value\":1}\nno\n", "f:2: expected a record such as"},
 		{records, "7", "the JSON value is not an object"},
 		{records, `{"vaule":1}`, `f:1: unknown member "vaule", did you mean value?`},
@@ -204,12 +207,14 @@ func FuzzInput(f *testing.F) {
 				t.Fatalf("%+v: %d records with lines %v", file, len(in.records), in.lines)
 			}
 		}
+		lines := append([]byte("0\n"), data...) // no array of records
+		pieces, err := new(Input).splitJSON(lines, false)
 		var joined []byte
-		for _, p := range splitValues(data) {
+		for _, p := range pieces {
 			joined = append(joined, p.text...)
 		}
-		squeeze := strings.NewReplacer(" ", "", "\t", "", "\r", "", "\n", "").Replace
-		if squeeze(string(joined)) != squeeze(string(data)) {
+		squeeze := strings.NewReplacer("\ufeff", "", " ", "", "\t", "", "\r", "", "\n", "").Replace
+		if err == nil && squeeze(string(joined)) != squeeze(string(lines)) {
 			t.Fatalf("the records %q differ from the file", joined)
 		}
 	})

@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"io"
 
+	"github.com/weirstream/weir/internal/formats/rowfile"
 	"github.com/weirstream/weir/internal/formats/textfile"
 )
 
@@ -15,25 +17,36 @@ import (
 // span several lines to be unpacked, because a single line may be one record of JSON Lines. All
 // other invalid JSON becomes a record, which the pipeline's on_error handles.
 func (in *Input) splitJSON(text []byte, document bool) ([]piece, error) {
-	text = withoutFence(text)
-	content := bytes.Trim(text, whitespace)
-	if !bytes.HasPrefix(content, []byte("[")) {
-		return splitValues(text), nil
+	rows := rowfile.NewJSON(text)
+	rows.AnyValues, rows.KeepsArrays = true, true
+	if content := bytes.Trim(text, whitespace); bytes.HasPrefix(content, []byte("[")) {
+		switch length, err := valueLength(text); {
+		case err != nil && document:
+			return nil, in.errorf(textfile.LineAt(text, length), "the JSON array is invalid: %w", err)
+		case err != nil, !isBlank(text[length:]): // the file has JSON Lines
+		case document || bytes.Contains(content, []byte("\n")):
+			rows.KeepsArrays = false
+		default:
+			in.warn(textfile.LineAt(text, length), "the only line is a JSON array and is read as one record; "+
+				"to read its elements, name the file *.json or pipe it through jq")
+		}
 	}
-	first, _, multiline := bytes.Cut(content, []byte("\n"))
-	length, err := valueLength(text)
-	switch {
-	case err != nil && document:
-		return nil, in.errorf(textfile.LineAt(text, length), "the JSON array is invalid: %w", err)
-	case err != nil, !isBlank(text[length:]):
-		return splitValues(text), nil //nolint:nilerr // invalid JSON Lines go to the pipeline as records
-	case document || multiline:
-		return in.splitArray(text)
+
+	var pieces []piece
+	for {
+		switch row, err := rows.Next(); {
+		case errors.Is(err, io.EOF):
+			return pieces, nil
+		case err != nil:
+			return nil, in.errorf(rows.Line, "%w", err)
+		case len(pieces) == maxRecords:
+			return nil, in.errorf(rows.Line, "the file has more than %d records; use a sample of it", maxRecords)
+		case rows.KeepsArrays:
+			pieces = append(pieces, piece{rows.Line, rowfile.OneLine(row)})
+		default:
+			pieces = append(pieces, piece{rows.Line, compact(row)})
+		}
 	}
-	line := textfile.LineAt(text, length)
-	in.warn(line, "the only line is a JSON array and is read as one record; to read its elements, "+
-		"name the file *.json or pipe it through jq")
-	return []piece{{line, first}}, nil
 }
 
 // valueLength returns the offset at which the first JSON value of text ends. With an error, it
@@ -49,97 +62,6 @@ func valueLength(text []byte) (int, error) {
 		return max(int(syntax.Offset)-1, 0), err
 	}
 	return max(len(bytes.TrimRight(text, whitespace))-1, 0), err
-}
-
-// splitArray returns the elements of a valid JSON array.
-func (in *Input) splitArray(text []byte) ([]piece, error) {
-	d := json.NewDecoder(bytes.NewReader(text))
-	_, err := d.Token() // the opening bracket
-	var pieces []piece
-	line, counted := 1, 0
-	for err == nil && d.More() {
-		if len(pieces) == maxRecords {
-			return nil, in.errorf(line, "the array has more than %d elements; use a sample of it", maxRecords)
-		}
-		var element json.RawMessage
-		err = d.Decode(&element)
-		start := int(d.InputOffset()) - len(element)
-		line, counted = line+bytes.Count(text[counted:start], []byte("\n")), start
-		pieces = append(pieces, piece{line, compact(element)})
-	}
-	return pieces, err
-}
-
-// splitValues returns one piece per line, except that it joins the lines of a pretty-printed object
-// or array. A valid value ends where the JSON parser says. For a damaged one, the indentation
-// decides, so that it becomes one invalid record instead of many.
-func splitValues(text []byte) []piece {
-	var pieces []piece
-	// scanned is the offset up to which the JSON parser has read. On a damaged value it may read
-	// many lines ahead. It is not run again on those lines, or the time would be quadratic.
-	scanned := 0
-	for at, line := 0, 1; at < len(text); {
-		rest := text[at:]
-		record := firstLine(rest)
-		if opensValue(record) {
-			record = indentedBlock(rest)
-			if at >= scanned {
-				length, err := valueLength(rest)
-				if tail := firstLine(rest[length:]); err == nil && isBlank(tail) {
-					record = rest[:length+len(tail)]
-				}
-				scanned = at + length
-			}
-		}
-		at += len(record) + 1
-		breaks := bytes.Count(record, []byte("\n"))
-		if breaks > 0 {
-			record = compact(record)
-		}
-		if !isBlank(record) {
-			pieces = append(pieces, piece{line, record})
-		}
-		line += breaks + 1
-	}
-	return pieces
-}
-
-func firstLine(text []byte) []byte {
-	line, _, _ := bytes.Cut(text, []byte("\n"))
-	return line
-}
-
-// opensValue reports whether line starts an object or array without being a complete value.
-func opensValue(line []byte) bool {
-	line = bytes.TrimLeft(line, whitespace)
-	return len(line) > 0 && (line[0] == '{' || line[0] == '[') && !json.Valid(line)
-}
-
-// indentedBlock returns a pretty-printed value that may be damaged: the first line of text, the
-// lines that are indented further, and the line with the closing bracket. Without that layout it
-// returns the first line.
-func indentedBlock(text []byte) []byte {
-	indent := func(line []byte) int { return len(line) - len(bytes.TrimLeft(line, " \t")) }
-	first := firstLine(text)
-	// A pretty-printer puts the opening bracket on a line of its own.
-	if len(bytes.Trim(first, whitespace)) > 1 {
-		return first
-	}
-	end := len(first)
-	for end < len(text) {
-		line := firstLine(text[end+1:])
-		if isBlank(line) {
-			break
-		}
-		if indent(line) <= indent(first) {
-			if c := line[indent(line)]; c == '}' || c == ']' {
-				end += 1 + len(line)
-			}
-			break
-		}
-		end += 1 + len(line)
-	}
-	return text[:end]
 }
 
 // compact removes the whitespace between JSON tokens. It returns invalid JSON unchanged.

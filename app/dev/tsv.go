@@ -3,16 +3,13 @@ package dev
 import (
 	"bytes"
 	"encoding/json"
-	"slices"
 
 	"github.com/weirstream/weir/internal/tool/embedded"
 )
 
 // addRows adds the lines of a .tsv file: a key, a tab and a value. A line without a tab is a value.
-// If any JSON value has a spreadsheet's quoting, the whole file is taken to come from a
-// spreadsheet, and its cells are unquoted. Each kind of likely mistake gets one warning.
+// Each kind of likely mistake gets one warning.
 func (in *Input) addRows(rows []piece, f File, partitions int32) error {
-	spreadsheet := f.JSON && slices.ContainsFunc(rows, hasQuotedJSON)
 	// The empty string stands for no problem, which needs no warning.
 	warned := map[string]bool{"": true}
 	for _, row := range rows {
@@ -20,8 +17,9 @@ func (in *Input) addRows(rows []piece, f File, partitions int32) error {
 		if key, value, found := bytes.Cut(row.text, []byte("\t")); found {
 			r.Key, r.Value = key, value
 		}
-		if spreadsheet {
-			r.Key, r.Value = unquoteCell(r.Key), unquoteCell(bytes.TrimRight(r.Value, "\t"))
+		if f.JSON && bytes.HasPrefix(r.Value, []byte(`"{""`)) {
+			return in.errorf(row.line, "the value has the quotes of a spreadsheet; remove the outer ones, "+
+				`and write " for ""`)
 		}
 		if problem := rowProblem(r, f); !warned[problem] {
 			warned[problem] = true
@@ -49,23 +47,4 @@ func rowProblem(r embedded.Record, f File) string {
 		return "the line has more than two columns, and the others are part of the value; " + layout
 	}
 	return ""
-}
-
-// hasQuotedJSON reports whether the value of a row is JSON as a spreadsheet saves it: in quotes,
-// with its own quotes doubled. Such a value is not valid JSON, so unquoting it is unambiguous.
-func hasQuotedJSON(row piece) bool {
-	_, value, _ := bytes.Cut(row.text, []byte("\t"))
-	value = bytes.TrimRight(value, "\t")
-	return bytes.HasPrefix(value, []byte(`"`)) && !json.Valid(value) && json.Valid(unquoteCell(value))
-}
-
-// unquoteCell removes a spreadsheet's quoting from a cell. It returns other cells unchanged.
-func unquoteCell(cell []byte) []byte {
-	inner, opened := bytes.CutPrefix(cell, []byte(`"`))
-	inner, closed := bytes.CutSuffix(inner, []byte(`"`))
-	// In a quoted cell, every inner quote is doubled.
-	if !opened || !closed || bytes.Count(inner, []byte(`"`)) != 2*bytes.Count(inner, []byte(`""`)) {
-		return cell
-	}
-	return append([]byte{}, bytes.ReplaceAll(inner, []byte(`""`), []byte(`"`))...) // empty, not null
 }

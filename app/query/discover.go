@@ -195,7 +195,7 @@ func (in *inputs) open(ctx context.Context, rows *fill.Input, table *tabledef.Ta
 		// Final asks for only the rows that remain at the end. Without it, the rows of a stream are
 		// shown as they arrive.
 		f.live = f.live || file.pipe != nil && !in.Final
-		r, err := newFileReader(file, fieldNames(table))
+		r, err := newFileReader(file, fileColumns(table))
 		r.keyed = table.LineKey != nil
 		if table.Inferred {
 			r.notation = file.inferredNotation()

@@ -44,7 +44,7 @@ type jump struct {
 	line   int
 }
 
-func newFileReader(in *Input, declared []string) (*fileReader, error) {
+func newFileReader(in *Input, declared []rowfile.Column) (*fileReader, error) {
 	p, err := in.start(declared)
 	// The number of rows is not known yet, so the inbox gets an end offset beyond any row. The job
 	// takes all records before that offset as the initial content of a table, which is thus the
@@ -54,6 +54,15 @@ func newFileReader(in *Input, declared []string) (*fileReader, error) {
 		r.inbox.arrived = in.pipe.arrived
 	}
 	return r, err
+}
+
+// fileColumns returns the columns that a CSV file must have for t. The numbers of inferred columns are
+// left to notation.
+func fileColumns(t *tabledef.Table) (columns []rowfile.Column) {
+	for _, c := range t.Fields {
+		columns = append(columns, rowfile.Column{Name: c.Name.Text, IsNumber: !t.Inferred && c.Type.IsNumber()})
+	}
+	return columns
 }
 
 func (f *fileReader) inboxes() []*inbox { return []*inbox{&f.inbox} }

@@ -91,7 +91,7 @@ type pass interface {
 }
 
 // start begins a pass. declared has the columns that a CSV file must have.
-func (in *Input) start(declared []string) (pass, error) {
+func (in *Input) start(declared []rowfile.Column) (pass, error) {
 	if in.pipe != nil {
 		return in.pipe.start(declared), nil
 	}

@@ -52,7 +52,7 @@ func (s *session) standInForDatabase(ctx context.Context, p *lower.Pipeline, c *
 
 // allRows returns the whole input as JSON lines.
 func (in *Input) allRows(ctx context.Context, t *tabledef.Table) (lines []byte, _ error) {
-	p, err := in.start(fieldNames(t))
+	p, err := in.start(fileColumns(t))
 	if err != nil {
 		return nil, err
 	}
@@ -82,11 +82,4 @@ func (in *Input) allRows(ctx context.Context, t *tabledef.Table) (lines []byte, 
 		}
 	}
 	return nil, ctx.Err()
-}
-
-func fieldNames(t *tabledef.Table) (names []string) {
-	for _, c := range t.Fields {
-		names = append(names, c.Name.Text)
-	}
-	return names
 }

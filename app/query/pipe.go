@@ -55,7 +55,7 @@ func newPipe(name string, open func() (io.ReadCloser, error)) *pipe {
 
 // start returns a pass from the first row. The first call starts the reading goroutine. declared
 // has the columns that the header of a CSV stream must contain.
-func (p *pipe) start(declared []string) pass {
+func (p *pipe) start(declared []rowfile.Column) pass {
 	if !p.started {
 		p.started = true
 		go func() {
@@ -78,7 +78,7 @@ func wake(c chan<- struct{}) {
 
 // read passes the rows of the stream to mu.ahead, and waits while that chunk is full. It returns
 // the error that has ended the reading, which is io.EOF at the end of the stream.
-func (p *pipe) read(declared []string) error {
+func (p *pipe) read(declared []rowfile.Column) error {
 	stream, err := p.open()
 	if err != nil {
 		return err

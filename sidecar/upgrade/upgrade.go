@@ -94,6 +94,9 @@ func (j *Job) PlanUpgrade(ctx context.Context, version string) (u *Upgrade, err 
 	if err := u.checkDroppedDeletes(ctx, all[0].Revision); err != nil {
 		return nil, err
 	}
+	if err := u.checkTableFiles(ctx); err != nil {
+		return nil, err
+	}
 	u.warnOfKeyDigits()
 	if err := u.checkTimeUnits(ctx); err != nil {
 		return nil, err

@@ -66,14 +66,13 @@ func (s *Scope) bindLibrary(source string, root ast.Node) (l library, err error)
 	return l, err
 }
 
-// operandsOf tells function.Bind which arguments are constants or secrets. After SkipSecrets, it
-// marks each secret to stay unread, and notes that in s.
+// operandsOf tells function.Bind which arguments are constants or secrets.
 func (s *Scope) operandsOf(arguments []ast.Node) []function.Operand {
 	operands := make([]function.Operand, len(arguments))
 	for i, n := range arguments {
 		operands[i] = function.Operand{Constant: literalOf(n), Secret: secretOf(n)}
-		if secret := operands[i].Secret; secret != nil && s.skipsSecrets {
-			secret.Skip, s.lacksSecrets = true, true
+		if secret := operands[i].Secret; secret != nil {
+			s.noteSecret(secret)
 		}
 	}
 	return operands
@@ -98,8 +97,13 @@ func literalOf(n ast.Node) row.Value {
 // that only analyze or describe an expression, and must work where the secrets are not available.
 func (s *Scope) SkipSecrets() { s.skipsSecrets = true }
 
-// LacksSecrets reports whether Compile has skipped a secret. The programs must then not be evaluated.
-func (s *Scope) LacksSecrets() bool { return s.lacksSecrets }
+// Secrets returns the secrets that Compile has met. After SkipSecrets, a program with one of them must
+// not be evaluated.
+func (s *Scope) Secrets() []*function.Secret { return s.secrets }
+
+func (s *Scope) noteSecret(secret *function.Secret) {
+	secret.Skip, s.secrets = s.skipsSecrets, append(s.secrets, secret)
+}
 
 func isSecret(name string) bool { return name == function.SecretEnv || name == function.SecretFile }
 

@@ -193,6 +193,8 @@ func TestSecrets(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for name, text := range map[string]string{
 		"plain": secret, "line": secret + "\r\n", "large": strings.Repeat(secret, 1<<14) + "x\n",
+		"marked": "\ufeff" + secret + "\r\n", "wide": "\xff\xfeJ\x00e\x00f\x00e\x00\r\x00\n\x00",
+		"torn": "\xff\xfeJ\x00e",
 	} {
 		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
@@ -201,7 +203,9 @@ func TestSecrets(t *testing.T) {
 	const refused = "compile: hmacSHA256: argument 2 (key): "
 	for key, want := range map[string]string{
 		`secretEnv("KEY")`: mac, `secretFile("plain")`: mac, `secretFile("line")`: mac,
-		`"Jefe"`: refused + "expected secretEnv", `Jefe`: refused + "expected secretEnv",
+		`secretFile("marked")`: mac, `secretFile("wide")`: mac,
+		`secretFile("torn")`: refused + "the file that secretFile names is no valid text",
+		`"Jefe"`:             refused + "expected secretEnv", `Jefe`: refused + "expected secretEnv",
 		`secretEnv(name)`:   refused + "expected secretEnv",
 		`secretEnv("Jefe")`: refused + "the environment variable", `secretFile("Jefe")`: refused + "the file",
 		`secretFile(".")`:    refused + "the file",

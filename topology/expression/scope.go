@@ -53,6 +53,7 @@ import (
 	"github.com/weirstream/weir/internal/report/nearest"
 	"github.com/weirstream/weir/internal/report/rates"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/eval/function"
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 	"github.com/weirstream/weir/topology/internal/eval/typed"
 	"github.com/weirstream/weir/topology/row"
@@ -86,9 +87,9 @@ type Scope struct {
 	sides []*Scope
 	// qualified holds the members of known objects by their names, such as left.total.
 	qualified map[string]objectMember
-	// skipsSecrets is true if Compile must not read secrets, and lacksSecrets once it has skipped
-	// one.
-	skipsSecrets, lacksSecrets bool
+	// skipsSecrets is true if Compile must not read secrets. secrets has all that it has met.
+	skipsSecrets bool
+	secrets      []*function.Secret
 	// asTimes is the argument of CompareAsTimes, or nil.
 	asTimes func(Comparison) bool
 	// readers has the evaluator of each column that the fast path may read, by readerName. programs

@@ -52,7 +52,7 @@ func (s *Scope) compileSQL(source string, text *ast.StringNode) (*Program, error
 	var eval sqleval.Eval
 	if err == nil {
 		s.watchValues(e)
-		eval, err = sqleval.Compiler{Inputs: s.sqlInput, SkipSecrets: s.skipsSecrets}.Compile(e)
+		eval, err = sqleval.Compiler{Inputs: s.sqlInput, OnSecret: s.noteSecret}.Compile(e)
 	}
 	if err != nil {
 		line, column := syntax.Source(text.Value).Position(err.Pos)
@@ -72,7 +72,6 @@ func (s *Scope) compileSQL(source string, text *ast.StringNode) (*Program, error
 		},
 	}
 	p.checked = e
-	s.lacksSecrets = s.lacksSecrets || s.skipsSecrets && sqleval.HasSecret(e)
 	s.bindSQLNames(p)
 	s.watch(p.Scalar().Columns())
 	s.setSQLCode(p, e)

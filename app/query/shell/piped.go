@@ -77,10 +77,7 @@ func await[T any](ctx context.Context, read func() (T, error)) (none T, _ error)
 // Pipe reads statements and runs them as they arrive, without prompts. It ends at the first error.
 // name is what messages call the input.
 func (s *Shell) Pipe(ctx context.Context, name string, in io.Reader) error {
-	text, err := await(ctx, func() (io.Reader, error) { return textfile.NewReader(in) })
-	if err != nil {
-		return fmt.Errorf("%s: %w", name, err)
-	}
+	text := textfile.NewReader(in)
 	lines, part := &statementReader{in: bufio.NewReaderSize(text, syntax.MaxScript+2)}, query.Part{Name: name}
 	for !lines.ended && ctx.Err() == nil {
 		statements, err := await(ctx, lines.next)

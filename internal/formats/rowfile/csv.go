@@ -1,184 +1,111 @@
 package rowfile
 
 import (
-	"bufio"
-	"encoding/csv"
+	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 	"unicode/utf8"
 
-	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/formats/csvscan"
 )
 
-// separators are the characters that may separate the cells of a header. If several are equally
-// frequent, separatorOf picks the one that comes first here.
-const separators = "\t;,|"
+// CSV reads a file as spreadsheets and exports write it: it finds the separator and the header, and
+// skips empty rows and repeated headers. The caller sets the options, and calls ReadHeader or
+// AssumeHeader once, and then Next.
+type CSV struct {
+	window
+	// Separator is detected if it is 0.
+	Separator byte
+	// Names has the name of each column up to the last one with a name. Other names may be empty.
+	Names []string
 
-var errQuote = errors.New(`a quote is misplaced or not closed; put the value in quotes, ` +
-	`and write "" for a quote inside`)
-
-// csvRows reads the rows below a header.
-type csvRows struct {
-	in     *csv.Reader
-	budget *budget
-	// skipped counts the lines of the file before the first one that the CSV reader gets. line is
-	// the line number of the last row. hasTitle is true if lines of a title were skipped.
-	skipped, line int
-	hasTitle      bool
-	// header has the cells of the header as in the file. names has the column names, spelled as
-	// they were declared. members has each name as JSON, followed by a colon.
-	header, names []string
-	members       [][]byte
+	// header has the cells of the header, and cells those of the current row.
+	header, cells []csvscan.Cell
+	// titleLines counts the lines above the header, if one of them is a title.
+	titleLines int
 }
 
-// budget is a reader that fails after left bytes. Its user resets left for each row, so that an
-// unclosed quote cannot pull the whole file into memory.
-type budget struct {
-	in   io.Reader
-	left int
-}
+// NewCSV returns a reader of a text with LF line ends.
+func NewCSV(text []byte) *CSV { return &CSV{window: wholeText(text)} }
 
-func (b *budget) Read(p []byte) (int, error) {
-	if b.left <= 0 {
-		return 0, errTooLong
-	}
-	n, err := b.in.Read(p)
-	b.left -= n
-	return n, err
-}
-
-// newCSVRows finds and reads the header, which may be below a title. skipped is the number of lines
-// that the caller has consumed, and columns are the declared columns, if any. live is true for
-// input that may pause, such as a pipe. Without declared columns, a title can only be recognized by
-// reading ahead, which could block on such input. So the first line is the header then.
-func newCSVRows(in *bufio.Reader, skipped int, columns []string, live bool) (_ format, err error) {
-	h := &head{in: in}
-	if !h.has(0) {
-		return nil, h.err
-	}
-	// Excel's first line sep=; names the separator. An empty line replaces it, which keeps the line
-	// numbers right.
-	if separator := h.separatorAt(0); strings.EqualFold(h.lines[0], "sep="+string(separator)+"\n") {
-		h.separator, h.lines[0] = separator, "\n"
-	}
-	first := h.headerWith(columns)
-	if len(columns) == 0 && !live {
-		first = h.headerBelowTitle()
-	}
-
-	c := &csvRows{budget: &budget{in: h.from(first)}, skipped: skipped + first, hasTitle: first > 0}
-	c.in = newCSVReader(c.budget, h.separatorAt(first))
-	if c.header, err = c.cells(); err != nil {
-		return nil, err
-	}
-	return c, c.nameColumns(columns)
-}
-
-// separatorOf returns the most frequent separator outside quotes.
-func separatorOf(header string) rune {
-	counts, quoted := map[rune]int{}, false
-	for _, r := range header {
-		if quoted = quoted != (r == '"'); !quoted {
-			counts[r]++
+// Next returns a cell for each of c.Names, or io.EOF. The cells are valid until the next call, and
+// their offsets count from c.Offset.
+func (c *CSV) Next() (_ []csvscan.Cell, err error) {
+	for c.cells = c.cells[:0]; !slices.ContainsFunc(c.cells, filled) || c.repeatsHeader(); {
+		c.advance(c.length)
+		if !c.has(0) {
+			return nil, cmp.Or(c.failure(), io.EOF)
+		}
+		if c.cells, c.length, err = c.scan(c.cells, 0, c.Separator); err != nil {
+			return nil, c.failAt(c.cells[len(c.cells)-1].Offset, fmt.Errorf("column %d: %w", len(c.cells), err))
 		}
 	}
-	best, most := ',', 0
-	for _, r := range separators {
-		if counts[r] > most {
-			best, most = r, counts[r]
-		}
+
+	switch has, want := len(c.cells), len(c.Names); {
+	case has < want:
+		return nil, c.failAt(c.cells[has-1].Offset,
+			fmt.Errorf("the row ends after column %d of %d; complete it, or remove it", has, want))
+	case slices.ContainsFunc(c.cells[want:], filled):
+		return nil, c.failAt(c.cells[want].Offset, fmt.Errorf("the row has %d columns, expected %d; put quotes around "+
+			"a value that contains %q, and declare the columns if a title is above the header", has, want, c.Separator))
 	}
-	return best
+	return c.cells[:len(c.Names)], c.checkText(c.cells)
 }
 
-// nameColumns sets c.names and c.members from the header, without its empty cells at the end. Each
-// declared column must be in the header. A name that differs only in case gets the declared
-// spelling, unless it is itself declared.
-func (c *csvRows) nameColumns(declared []string) error {
-	seen := map[string]bool{}
-	for _, name := range c.header {
-		if name != "" && seen[name] {
-			return fmt.Errorf("the header has the column %.60q twice; rename one", name)
+func filled(c csvscan.Cell) bool { return len(c.Text) > 0 }
+
+// repeatsHeader reports whether the current row is the header again, as in concatenated files. With
+// a single column, such a row may be a value that happens to equal the column's name.
+func (c *CSV) repeatsHeader() bool {
+	return len(c.cells) > 1 && slices.EqualFunc(c.cells, c.header, func(cell, name csvscan.Cell) bool {
+		return bytes.Equal(bytes.TrimPrefix(cell.Text, []byte(mark)), name.Text)
+	})
+}
+
+func (c *CSV) checkText(cells []csvscan.Cell) error {
+	for i, cell := range cells {
+		if !utf8.Valid(cell.Text) || bytes.IndexByte(cell.Text, 0) >= 0 {
+			return c.failAt(cell.Offset, fmt.Errorf("column %d is not UTF-8 text; save the file as CSV or JSON in UTF-8", i+1))
 		}
-		seen[name] = true
-	}
-	for c.names = slices.Clone(c.header); c.names[len(c.names)-1] == ""; {
-		c.names = c.names[:len(c.names)-1]
-	}
-	for _, name := range declared {
-		i := slices.IndexFunc(c.names, func(n string) bool {
-			return strings.EqualFold(n, name) && !slices.Contains(declared, n)
-		})
-		switch {
-		case seen[name]:
-		case i < 0:
-			return fmt.Errorf("the header lacks the column %s; "+
-				"the header of a CSV file must name all columns of the table", name)
-		default:
-			c.names[i] = name
-		}
-	}
-	for _, name := range c.names {
-		c.members = append(c.members, append(lazyjson.AppendQuoted(nil, []byte(name)), ':'))
 	}
 	return nil
 }
 
-func filled(cell string) bool { return cell != "" }
-
-// cells returns the next row that is not empty.
-func (c *csvRows) cells() (cells []string, err error) {
-	for !slices.ContainsFunc(cells, filled) {
-		c.budget.left, c.line = maxRow, c.line+1
-		cells, err = c.in.Read()
-		if bad, ok := errors.AsType[*csv.ParseError](err); ok {
-			c.line = c.skipped + bad.StartLine
-			return nil, errQuote
-		} else if err != nil {
-			return nil, err
-		}
-		line, _ := c.in.FieldPos(0)
-		c.line = c.skipped + line
-		for i, cell := range cells {
-			cells[i] = strings.TrimSpace(cell)
-			if !utf8.ValidString(cell) || strings.Contains(cell, "\x00") {
-				return nil, fmt.Errorf("column %d is not UTF-8 text; save the file as CSV or JSON in UTF-8", i+1)
-			}
-		}
+// scan returns the cells of the row at the index start, in the memory of buffer, and the index behind
+// that row. After an error, the last cell is the bad one.
+func (c *CSV) scan(buffer []csvscan.Cell, start int, separator byte) (cells []csvscan.Cell, end int, err error) {
+	split := func(text []byte, offset int) bool {
+		s := csvscan.Scanner{Text: text, Separator: separator, Trim: true, Offset: offset}
+		cells, err = s.Row(buffer[:0])
+		return !errors.Is(err, csvscan.ErrOpenQuote)
 	}
-	return cells, nil
+
+	end = c.lineEnd(start)
+	closed := split(c.text[:end], start)
+	if !closed {
+		// Each further line begins inside a quote. Splitting it alone keeps the time linear.
+		for !closed && c.has(end) {
+			line := end
+			end = c.lineEnd(line)
+			closed = split(append([]byte{'"'}, c.text[line:end]...), 0)
+		}
+		split(c.text[:end], start)
+	}
+	if !closed || c.text[end-1] != '\n' {
+		err = cmp.Or(c.failure(), err)
+	}
+	return cells, end, err
 }
 
-// next returns the next row as an object of strings, with null for an empty cell. A row may have
-// more cells than the header only if the surplus ones are empty.
-func (c *csvRows) next() (Row, error) {
-	cells, err := c.cells()
-	// Concatenated files repeat the header, so skip a row that equals it. With a single column, such
-	// a row may be a real value that happens to equal the column's name.
-	for len(cells) > 1 && slices.Equal(cells, c.header) {
-		cells, err = c.cells()
+// WithoutFormula returns 007 for the cell ="007", which exports write to keep a spreadsheet from
+// dropping the zeros. It returns other cells unchanged.
+func WithoutFormula(text []byte) []byte {
+	inner, ok := bytes.CutPrefix(text, []byte(`="`))
+	if ok && len(inner) > 0 && bytes.IndexByte(inner, '"') == len(inner)-1 {
+		return inner[:len(inner)-1]
 	}
-	r := Row{Line: c.line, Untyped: true}
-	if err != nil {
-		return r, err
-	}
-	if len(cells) < len(c.names) || slices.ContainsFunc(cells[len(c.names):], filled) {
-		return r, fmt.Errorf("the row has %d columns, and the header has %d; "+
-			"put quotes around each value with %q, and declare the columns if a title is above the header",
-			len(cells), len(c.names), c.in.Comma)
-	}
-	for i, member := range c.members {
-		r.Value = append(append(r.Value, ','), member...)
-		if cells[i] == "" {
-			r.Value = append(r.Value, "null"...)
-		} else {
-			r.Value = lazyjson.AppendQuoted(r.Value, []byte(cells[i]))
-		}
-	}
-	r.Value = append(r.Value, '}')
-	r.Value[0] = '{' // replaces the comma before the first member
-	return r, nil
+	return text
 }

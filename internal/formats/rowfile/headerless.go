@@ -31,11 +31,13 @@ type Layout struct {
 	Lenient bool
 }
 
-// Column is a column of a Layout.
+// Column is a declared column.
 type Column struct {
 	Name string
-	// IsText is true if an empty cell is the empty string, and not null.
+	// IsText is true if an empty cell of a Layout is the empty string, and not null.
 	IsText bool
+	// IsNumber is true if the cells below a header may have decimal commas, or marks between thousands.
+	IsNumber bool
 }
 
 // NewReader returns a reader for a file with the layout.
@@ -43,7 +45,26 @@ func (l *Layout) NewReader(name string, in io.Reader) *Reader {
 	return &Reader{name: name, in: in, layout: l}
 }
 
-// headerlessRows reads CSV by the positions of its cells.
+var errQuote = errors.New(`a quote is misplaced or not closed; put the value in quotes, ` +
+	`and write "" for a quote inside`)
+
+// budget is a reader that fails after left bytes. Its user resets left to maxRow for each row.
+type budget struct {
+	in   io.Reader
+	left int
+}
+
+func (b *budget) Read(p []byte) (int, error) {
+	if b.left <= 0 {
+		return 0, errTooLong
+	}
+	n, err := b.in.Read(p)
+	b.left -= n
+	return n, err
+}
+
+// headerlessRows reads CSV by the positions of its cells, with the options of Flink's format. Unlike
+// CSV, it detects nothing, keeps spaces, and takes any character as the separator.
 type headerlessRows struct {
 	*Layout
 	in     *csv.Reader
@@ -57,8 +78,12 @@ type headerlessRows struct {
 }
 
 func newHeaderlessRows(l *Layout, text io.Reader) *headerlessRows {
-	h := &headerlessRows{Layout: l, budget: &budget{in: text}}
+	h := &headerlessRows{Layout: l, budget: &budget{in: text, left: maxRow}}
 	h.lines = bufio.NewReader(h.budget)
+	// A file that was converted twice has a second mark. A failure of the input repeats at the next read.
+	if start, _ := h.lines.Peek(len(mark)); string(start) == mark {
+		_, _ = h.lines.Discard(len(mark))
+	}
 	h.in = csv.NewReader(h.lines)
 	h.in.Comma, h.in.FieldsPerRecord = l.Separator, -1
 	if l.Comments {

@@ -15,3 +15,10 @@ func TestAnOpenQuoteHidesNoLaterRows(t *testing.T) {
 		}
 	}
 }
+
+func TestNoMarkGetsIntoTheFirstCell(t *testing.T) {
+	layout := &Layout{Columns: []Column{{Name: "a"}}, Separator: ','}
+	if row, err := layout.NewReader("f", strings.NewReader("\ufeff\ufeffx")).Next(); string(row.Value) != `{"a":"x"}` {
+		t.Errorf("got %s, %v", row.Value, err)
+	}
+}

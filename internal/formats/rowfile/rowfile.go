@@ -1,9 +1,9 @@
-// Package rowfile reads the rows of a JSON or CSV file as JSON objects. It holds one row in memory,
-// and returns each row as soon as its last byte has arrived.
+// Package rowfile splits JSON and CSV files into rows. The types JSON and CSV do that for every command
+// and for the tables of jobs. A Reader applies them to a stream: it holds one row in memory, and returns
+// each row as a JSON object as soon as its last byte has arrived.
 package rowfile
 
 import (
-	"bufio"
 	"bytes"
 	"errors"
 	"fmt"
@@ -13,11 +13,6 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/textfile"
 )
-
-// maxRow limits a row, in bytes.
-const maxRow = 16 << 20
-
-var errTooLong = errors.New("the row is larger than 16MiB; look for a quote or a bracket that is not closed")
 
 // Row is a row of a file.
 type Row struct {
@@ -51,7 +46,7 @@ type Reader struct {
 
 	name    string
 	in      io.Reader
-	columns []string
+	columns []Column
 	format  format
 	// layout is nil if the format is detected.
 	layout *Layout
@@ -59,14 +54,14 @@ type Reader struct {
 
 // NewReader returns a reader that chooses the format by the extension of name, or else by the first
 // character. The header of a CSV file must have the given columns, in upper or lower case.
-func NewReader(name string, in io.Reader, columns []string) *Reader {
+func NewReader(name string, in io.Reader, columns []Column) *Reader {
 	return &Reader{name: name, in: in, columns: columns}
 }
 
 // Next returns the next row, or io.EOF.
 func (r *Reader) Next() (next Row, err error) {
 	if r.format == nil {
-		r.format, err = r.detect()
+		next.Line, err = r.detect()
 	}
 	if err == nil {
 		next, err = r.format.next()
@@ -83,44 +78,46 @@ func (r *Reader) Next() (next Row, err error) {
 // Header returns the columns of a CSV file after the first call of Next, and nil for JSON.
 func (r *Reader) Header() []string {
 	if c, ok := r.format.(*csvRows); ok {
-		return c.names
+		return c.Names
 	}
 	return nil
 }
 
 // TitleLines returns the number of lines above the header of a CSV file that has a title, and otherwise 0.
 func (r *Reader) TitleLines() int {
-	if c, ok := r.format.(*csvRows); ok && c.hasTitle {
-		return c.skipped
+	if c, ok := r.format.(*csvRows); ok {
+		return c.titleLines
 	}
 	return 0
 }
 
-// detect chooses the format of the file. A given layout decides it. Otherwise the file is JSON if
-// its extension or its first character suggests that, unless the extension is .csv or .tsv.
-func (r *Reader) detect() (format, error) {
-	text, err := textfile.NewReader(r.in)
-	if err != nil {
-		return nil, err
-	}
+// detect sets r.format. A given layout decides it. Otherwise the file is JSON if its extension or its
+// first character suggests that, unless the extension is .csv or .tsv. line is that of an error.
+func (r *Reader) detect() (line int, err error) {
+	text := textfile.NewReader(r.in)
 	if r.layout != nil && r.layout.Columns != nil {
-		return newHeaderlessRows(r.layout, text), nil
+		r.format = newHeaderlessRows(r.layout, text)
+		return 0, nil
 	}
 
-	j := &jsonRows{in: bufio.NewReaderSize(text, 64<<10), line: 1}
-	first, err := j.skip("\n ")
-	if err != nil {
-		return nil, err
+	j := new(jsonRows)
+	j.window, r.format = window{Line: 1, in: text}, j
+	// A layout that gets here has no columns, which declares JSON. An empty file is JSON too.
+	if !j.skip("\n ") || r.layout != nil {
+		return 0, nil
 	}
 	extension := strings.ToLower(filepath.Ext(r.name))
-	// Besides a bracket, JSON may begin with the backtick of a Markdown code fence, with a tab as
-	// indentation, or with a + or - before an object (see Row.Deletes).
-	isJSON := strings.Contains(extension, "json") || isOneOf(first, "{[`\t") || j.signLength() > 0
-	// A layout that gets here has no columns, which declares JSON.
-	if r.layout != nil || extension != ".csv" && extension != ".tsv" && isJSON {
-		return j, nil
+	// Besides a bracket, JSON may begin with a tab as indentation, or with a + or - before an object
+	// (see Row.Deletes). A backtick gets the error about Markdown.
+	isJSON := strings.Contains(extension, "json") || isOneOf(j.text[0], "{[`\t") || j.signLength(0) > 0
+	if isJSON && extension != ".csv" && extension != ".tsv" {
+		return 0, nil
 	}
-	return newCSVRows(j.in, j.line-1, r.columns, r.Live)
+
+	c := new(csvRows)
+	c.window, r.format = j.window, c
+	err = c.start(r.columns, r.Live)
+	return c.Line, err
 }
 
 func isOneOf(c byte, set string) bool { return strings.IndexByte(set, c) >= 0 }

@@ -4,15 +4,14 @@ package textfile
 
 import (
 	"bytes"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"strings"
-	"unicode"
-	"unicode/utf16"
-	"unicode/utf8"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
 // Read returns at most limit+1 bytes of a file, so that the caller can tell that it is too large.
@@ -29,75 +28,61 @@ func Read(name string, limit int64) ([]byte, error) {
 	return io.ReadAll(io.LimitReader(f, limit+1))
 }
 
-// Decode returns the content of a text file without a byte order mark and with LF line ends.
-// UTF-16 becomes UTF-8. All other bytes stay as they are, even if they are not valid UTF-8.
-// A lone CR is a line end only in a file without any LF.
+// Decode returns the result of ToUTF8 with LF line ends. A lone CR is a line end only in a file
+// without any LF.
 func Decode(data []byte) ([]byte, error) {
-	if isUTF32(data) {
-		return nil, errUTF32
+	text, err := ToUTF8(data)
+	if err != nil {
+		return nil, err
 	}
-	if order := utf16Order(data); order != nil {
-		var err error
-		if data, err = fromUTF16(data, order); err != nil {
-			return nil, err
-		}
-	}
-	for bytes.HasPrefix(data, []byte(byteOrderMark)) {
-		data = data[len(byteOrderMark):]
-	}
+	text = bytes.TrimLeft(text, "\ufeff") // a file that was converted twice has a second mark
 	switch {
-	case !bytes.Contains(data, []byte("\r")):
-		return data, nil
-	case !bytes.Contains(data, []byte("\n")):
-		return bytes.ReplaceAll(data, []byte("\r"), []byte("\n")), nil
+	case !bytes.Contains(text, []byte("\r")):
+		return text, nil
+	case !bytes.Contains(text, []byte("\n")):
+		return bytes.ReplaceAll(text, []byte("\r"), []byte("\n")), nil
 	}
-	return bytes.ReplaceAll(data, []byte("\r\n"), []byte("\n")), nil
+	return bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n")), nil
 }
 
-const byteOrderMark = "\ufeff"
-
-var errUTF32 = errors.New("the file is encoded in UTF-32; save it as UTF-8")
-
-func isUTF32(data []byte) bool {
-	return bytes.HasPrefix(data, []byte("\xff\xfe\x00\x00")) || bytes.HasPrefix(data, []byte("\x00\x00\xfe\xff"))
+// ToUTF8 removes a byte order mark, and converts the text if that is the mark of UTF-16. All other
+// bytes stay as they are, even if they are not valid UTF-8. Its errors do not quote the text.
+func ToUTF8(data []byte) ([]byte, error) {
+	text, _, err := transform.Bytes(newDecoder(), data)
+	if errors.Is(err, errDamaged) {
+		err = fmt.Errorf("line %d: %w", LineAt(text, len(text)), err)
+	}
+	return text, err
 }
 
-// utf16Order returns the byte order of UTF-16 text, and nil for other data. Without a byte order
-// mark, UTF-16 is recognized if its first two characters are ASCII.
-func utf16Order(data []byte) binary.ByteOrder {
-	ascii := func(u uint16) bool { return u >= ' ' && u <= '~' || u == '\t' || u == '\n' || u == '\r' }
-	for _, order := range []binary.ByteOrder{binary.LittleEndian, binary.BigEndian} {
-		if len(data) >= 2 && order.Uint16(data) == 0xfeff {
-			return order
-		}
-		if len(data) >= 4 && len(data)%2 == 0 && ascii(order.Uint16(data)) && ascii(order.Uint16(data[2:])) {
-			return order
-		}
-	}
-	return nil
+var (
+	errDamaged = errors.New("the file starts as UTF-16, but has a damaged character; correct it, and save it as UTF-8")
+	errZero    = errors.New("the file starts with a zero byte, as UTF-32 and UTF-16 without a byte order mark do; " +
+		"save it as UTF-8")
+)
+
+// decoder stops where package unicode would pass on wrong text.
+type decoder struct {
+	transform.Transformer
+	// written counts the bytes of text so far.
+	written int
 }
 
-// fromUTF16 converts to UTF-8. Damaged input is an error and never a replacement character.
-func fromUTF16(data []byte, order binary.ByteOrder) ([]byte, error) {
-	text := make([]byte, 0, len(data)/2)
-	for len(data) >= 2 {
-		r, size := rune(order.Uint16(data)), 2
-		if utf16.IsSurrogate(r) {
-			if len(data) < 4 {
-				break
-			}
-			r, size = utf16.DecodeRune(r, rune(order.Uint16(data[2:]))), 4
-			if r == unicode.ReplacementChar {
-				break
-			}
-		}
-		text, data = utf8.AppendRune(text, r), data[size:]
+func newDecoder() *decoder { return &decoder{Transformer: unicode.BOMOverride(transform.Nop)} }
+
+// Transform implements transform.Transformer.
+func (d *decoder) Transform(dst, src []byte, atEOF bool) (nDst, nSrc int, err error) {
+	nDst, nSrc, err = d.Transformer.Transform(dst, src, atEOF)
+	text := dst[:nDst]
+	if d.written < 2 && bytes.IndexByte(text[:min(nDst, 2-d.written)], 0) >= 0 {
+		return 0, nSrc, errZero
 	}
-	if len(data) > 0 {
-		return nil, fmt.Errorf("the file starts as UTF-16, but line %d is not valid UTF-16; save it as UTF-8",
-			LineAt(text, len(text)))
+	d.written += nDst
+	// U+FFFD stands for a damaged character, unless it was only copied from UTF-8.
+	if i := bytes.Index(text, []byte("\ufffd")); i >= 0 && !bytes.HasSuffix(src[:nSrc], text) {
+		return i, nSrc, errDamaged
 	}
-	return text, nil
+	return nDst, nSrc, err
 }
 
 // LineAt returns the number of the line that contains the byte at offset, counting from 1.

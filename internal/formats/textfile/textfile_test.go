@@ -2,10 +2,12 @@ package textfile
 
 import (
 	"encoding/binary"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/iotest"
 	"unicode/utf16"
 
 	"pgregory.net/rapid"
@@ -18,11 +20,10 @@ func TestDecode(t *testing.T) {
 		"a\rb\r":                   "a\nb\n",
 		"a\rb\n":                   "a\rb\n",
 		"M\xfcller":                "M\xfcller",
-		"\x00\x00\x00\x00\x07{}\n": "\x00\x00\x00\x00\x07{}\n",
+		"a\n\x00\x07\ufffd":        "a\n\x00\x07\ufffd",
+		"\ufeff\ufffd":             "\ufffd",
 		"\xff\xfe\xfc\x00":         "ü",
 		"\xfe\xff\xd8\x3d\xde\x00": "😀",
-		"{\x00}\x00\r\x00\n\x00":   "{}\n",
-		"\x00{\x00}":               "{}",
 	} {
 		if got, err := Decode([]byte(data)); err != nil || string(got) != want {
 			t.Errorf("Decode(%q) = %q, %v, want %q", data, got, err, want)
@@ -30,22 +31,28 @@ func TestDecode(t *testing.T) {
 	}
 	for data, want := range map[string]string{
 		"\xff\xfe\x00\x00a\x00\x00\x00": "UTF-32",
-		"\xff\xfea\x00\n\x00b":          "line 2 is not valid UTF-16",
-		"\xff\xfe\x3d\xd8":              "line 1 is not valid UTF-16",
-		"\xff\xfe\x3d\xd8a\x00":         "line 1 is not valid UTF-16",
+		"\x00\x00\xfe\xff\x00\x00\x00a": "UTF-32",
+		"{\x00}\x00":                    "UTF-16 without a byte order mark",
+		"\x00{\x00}":                    "UTF-16 without a byte order mark",
+		"\xff\xfea\x00\n\x00b":          "line 2: the file starts as UTF-16, but has a damaged character",
+		"\xff\xfe\x3d\xd8":              "line 1: the file starts as UTF-16",
+		"\xff\xfe\x3d\xd8a\x00":         "line 1: the file starts as UTF-16",
 	} {
 		if _, err := Decode([]byte(data)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("Decode(%q): error %v, want %q", data, err, want)
+		}
+		if text, err := io.ReadAll(NewReader(iotest.OneByteReader(strings.NewReader(data)))); err == nil {
+			t.Errorf("a stream of %q gives %q", data, text)
 		}
 	}
 }
 
 func TestUTF16RoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		want := "a" + strings.ReplaceAll(rapid.String().Draw(t, "text"), "\r", "")
+		want := "ab" + strings.NewReplacer("\r", "", "\ufffd", "").Replace(rapid.String().Draw(t, "text"))
 		order := rapid.SampledFrom([]binary.AppendByteOrder{binary.LittleEndian, binary.BigEndian}).Draw(t, "order")
 		var data []byte
-		for _, u := range utf16.Encode([]rune(byteOrderMark + strings.ReplaceAll(want, "\n", "\r\n"))) {
+		for _, u := range utf16.Encode([]rune("\ufeff" + strings.ReplaceAll(want, "\n", "\r\n"))) {
 			data = order.AppendUint16(data, u)
 		}
 		if got, err := Decode(data); err != nil || string(got) != want {

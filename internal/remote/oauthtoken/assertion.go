@@ -85,7 +85,7 @@ func (s Signing) parse(contents [][]byte) (*signingFiles, error) {
 		return f, nil
 	}
 
-	decoder := json.NewDecoder(bytes.NewReader(bytes.TrimPrefix(contents[1], []byte("\ufeff"))))
+	decoder := json.NewDecoder(bytes.NewReader(contents[1]))
 	decoder.UseNumber()
 	decoder.DisallowUnknownFields()
 	if decoder.Decode(&f.template) != nil {
@@ -96,7 +96,6 @@ func (s Signing) parse(contents [][]byte) (*signingFiles, error) {
 
 // parseKey returns the first RSA or P-256 key of a PEM text, or nil.
 func parseKey(text []byte) (key crypto.Signer, algorithm string) {
-	text = bytes.TrimPrefix(text, []byte("\ufeff"))
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
 		parsed, err := x509.ParsePKCS8PrivateKey(block.Bytes)
 		if err != nil {

@@ -9,10 +9,11 @@ package secret
 import (
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"os"
 	"strings"
+
+	"github.com/weirstream/weir/internal/formats/textfile"
 )
 
 // MaxBytes limits a file. The certificate authorities of an operating system take a quarter of it.
@@ -55,8 +56,9 @@ func (f *File[T]) Setting() string { return f.reloader.source.Setting }
 // Format implements fmt.Formatter. It prints the paths and never the value.
 func (f *File[T]) Format(s fmt.State, _ rune) { f.reloader.printPaths(s) }
 
-// Read returns the content of a regular file of at most MaxBytes. It refuses other kinds of files,
-// because opening a pipe could block forever. path may be a result of Inline.
+// Read returns the content of a regular file of at most MaxBytes, as textfile.ToUTF8 gives it. It
+// refuses other kinds of files, because opening a pipe could block forever. path may be a result of
+// Inline.
 func Read(path string) ([]byte, error) {
 	if text, ok := strings.CutPrefix(path, inlineMark); ok {
 		return []byte(text), nil
@@ -64,16 +66,22 @@ func Read(path string) ([]byte, error) {
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
 		return nil, fmt.Errorf("%s is not a regular file", path)
 	}
-	file, err := os.Open(path)
+	return ReadOnce(path)
+}
+
+// ReadOnce is Read for a file that may be a pipe.
+func ReadOnce(path string) ([]byte, error) {
+	content, err := textfile.Read(path, MaxBytes)
 	if err != nil {
 		return nil, HidePath(err)
 	}
-	defer file.Close()
-	content, err := io.ReadAll(io.LimitReader(file, MaxBytes+1))
 	if len(content) > MaxBytes {
 		return nil, fmt.Errorf("%s is larger than %d KiB", path, MaxBytes>>10)
 	}
-	return content, err
+	if content, err = textfile.ToUTF8(content); err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return content, nil
 }
 
 // Text is a password or token in a file. A nil *Text stands for a setting without a file.

@@ -65,12 +65,11 @@ func (e Endpoint) header(user *url.Userinfo) (http.Header, error) {
 	return h, nil
 }
 
-// headerFile returns the file with the value of a header. A byte order mark and surrounding white
-// space are not part of the value.
+// headerFile returns the file with the value of a header. Surrounding white space is not part of it.
 func headerFile(name, path string) *secret.File[string] {
 	return secret.New(secret.Source{Setting: "header_files." + name, Paths: []string{path}},
 		func(contents [][]byte) (string, error) {
-			value := string(bytes.TrimSpace(bytes.TrimPrefix(contents[0], []byte("\ufeff"))))
+			value := string(bytes.TrimSpace(contents[0]))
 			if err := CheckHeaderValue(value); err != nil {
 				return "", fmt.Errorf("%s %w", path, err)
 			}

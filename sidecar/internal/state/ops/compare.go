@@ -281,6 +281,9 @@ func compareState(
 	c.Ignored = stored.IgnoredFlags(s, from)
 	c.refuse(stored.CheckLoss(s, from, list))
 	c.refuse(stored.CheckNulls(s, from, list))
+	unread, changedKey := topology.CheckKeyFiles(s.Graph, from.Blueprint())
+	c.Changes = append(c.Changes, unread...)
+	c.refuse(changedKey)
 	return c
 }
 

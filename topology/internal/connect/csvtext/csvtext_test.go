@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"testing"
 
+	"github.com/weirstream/weir/internal/formats/csvscan"
 	"github.com/weirstream/weir/topology/row"
 )
 
@@ -24,7 +25,7 @@ func TestNumbers(t *testing.T) {
 		{file, row.Decimal, "1,234.50", "1234.50"}, {file, row.Decimal, "1\u00a0234,5", "1234.5"},
 		{file, row.Decimal, "1.2.3", ""},
 	} {
-		if got, err := c.with.Append(nil, Cell{Text: []byte(c.text)}, c.as); string(got) != c.want ||
+		if got, err := c.with.Append(nil, csvscan.Cell{Text: []byte(c.text)}, c.as); string(got) != c.want ||
 			(err != nil) != (c.want == "") {
 			t.Errorf("%q as %s with %v: got %s (%v), want %q", c.text, c.as, c.with, got, err, c.want)
 		}

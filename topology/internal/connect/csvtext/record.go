@@ -1,3 +1,5 @@
+// Package csvtext converts between the cells of CSV and the JSON objects that a job works with. It
+// serves the records of topics and the files of package filetable.
 package csvtext
 
 import (
@@ -8,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/formats/csvscan"
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/topology/row"
 )
@@ -21,7 +24,7 @@ type Decoder struct {
 	values  Converter
 	columns []row.Column
 	// cells and object hold the last row as it was scanned, and as JSON.
-	cells  []Cell
+	cells  []csvscan.Cell
 	object []byte
 }
 
@@ -45,8 +48,9 @@ var errSeveralRows = errors.New("the value has a line break outside quotes, expe
 // Decode returns the object of a row, which is valid until the next call. It returns nil for a
 // header that is to be skipped.
 func (d *Decoder) Decode(value []byte) (object []byte, err error) {
-	s := Scanner{Text: bytes.TrimRight(lazyjson.TrimBOM(value), "\r\n"), Separator: cmp.Or(d.values.Separator, ',')}
-	isName := func(c Cell, column row.Column) bool { return strings.EqualFold(string(c.Text), column.Name) }
+	text := bytes.TrimRight(lazyjson.TrimBOM(value), "\r\n")
+	s := csvscan.Scanner{Text: text, Separator: cmp.Or(d.values.Separator, ',')}
+	isName := func(c csvscan.Cell, column row.Column) bool { return strings.EqualFold(string(c.Text), column.Name) }
 	d.cells, err = s.Row(d.cells[:0])
 	switch {
 	case err != nil:

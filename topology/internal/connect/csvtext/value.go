@@ -2,13 +2,12 @@ package csvtext
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
 	"strconv"
 	"unicode/utf8"
 
+	"github.com/weirstream/weir/internal/formats/csvscan"
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/numbertext"
 	"github.com/weirstream/weir/topology/row"
@@ -19,9 +18,8 @@ type Converter struct {
 	Dialect
 	// Detect makes the converter infer the decimal mark from the numbers if the dialect sets none.
 	// A number whose mark differs from that of the earlier ones is then an error.
-	Detect bool
-	// seen is the decimal mark of the numbers so far, or 0.
-	seen byte
+	Detect   bool
+	decimals numbertext.Detector
 }
 
 var errNotUTF8 = errors.New("the text is not UTF-8; save it as UTF-8")
@@ -29,7 +27,7 @@ var errNotUTF8 = errors.New("the text is not UTF-8; save it as UTF-8")
 // Append appends the JSON value that a cell has as type t. With the type row.Any, the cell is a
 // string. The cell is null if it has no quotes and equals Dialect.Null, or if it is blank and t is
 // a number or a boolean.
-func (v *Converter) Append(dst []byte, c Cell, t row.Type) ([]byte, error) {
+func (v *Converter) Append(dst []byte, c csvscan.Cell, t row.Type) ([]byte, error) {
 	isText, trimmed := t == row.String || t == row.Any, bytes.TrimSpace(c.Text)
 	switch {
 	case !c.Quoted && string(c.Text) == v.Null, !isText && len(trimmed) == 0:
@@ -63,9 +61,6 @@ func appendBool(dst, text []byte) ([]byte, error) {
 	return nil, fmt.Errorf("%.40q is not a bool, expected true, false, yes, no, 1 or 0", text)
 }
 
-// ambiguous matches a number whose only mark may separate thousands or decimals.
-var ambiguous = regexp.MustCompile(`^[-+]?[1-9]\d{0,2}[.,]\d{3}$`)
-
 // withPoint returns a number with a decimal point and without the marks between thousands.
 func (v *Converter) withPoint(text []byte) (_ []byte, err error) {
 	mark := v.Decimal
@@ -75,8 +70,9 @@ func (v *Converter) withPoint(text []byte) (_ []byte, err error) {
 		return text, nil
 	}
 	if mark == 0 {
-		if mark, err = v.detect(text); err != nil {
-			return nil, err
+		// Spreadsheets that separate columns by commas use decimal points.
+		if mark, err = v.decimals.Mark(text, v.Separator == ','); err != nil {
+			return nil, fmt.Errorf("%w; correct it, or set csv.decimal to point or comma", err)
 		}
 	}
 	plain, ok := numbertext.WithPoint(text, mark)
@@ -85,33 +81,6 @@ func (v *Converter) withPoint(text []byte) (_ []byte, err error) {
 			text, mark)
 	}
 	return plain, nil
-}
-
-// detect returns the decimal mark of a number, which is its last point or comma. If that character
-// repeats, as in 1,234,567, it separates thousands, and the decimal mark is the other one. It fails
-// if the mark differs from that of the earlier numbers, or if the number is ambiguous, as 1,234 is.
-// 1.234 is ambiguous too, except in a file whose columns are separated by commas: spreadsheets that
-// write such files use decimal points.
-func (v *Converter) detect(text []byte) (byte, error) {
-	last := bytes.LastIndexAny(text, ".,")
-	// The number has only spaces or apostrophes between its thousands, so either mark will do.
-	if last < 0 {
-		return '.', nil
-	}
-	mark := text[last]
-	if (mark == ',' || v.Separator != ',') && ambiguous.Match(text) {
-		return 0, fmt.Errorf("in %s, %q may separate thousands or decimals; set csv.decimal to point or comma", text, mark)
-	}
-	if bytes.IndexByte(text, mark) < last { // a mark that repeats separates thousands
-		// The decimal mark is then the other of the two.
-		mark = '.' + ',' - mark
-	}
-	v.seen = cmp.Or(v.seen, mark)
-	if v.seen != mark {
-		return 0, fmt.Errorf("%.40q lacks the decimal mark %q of the earlier numbers; correct it, or set csv.decimal",
-			text, v.seen)
-	}
-	return mark, nil
 }
 
 // appendNumber appends a number as JSON, and reports whether it has type t. An int may be 5.00, but

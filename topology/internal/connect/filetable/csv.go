@@ -2,32 +2,22 @@ package filetable
 
 import (
 	"bytes"
+	"errors"
+	"io"
 	"slices"
 
+	"github.com/weirstream/weir/internal/formats/csvscan"
+	"github.com/weirstream/weir/internal/formats/rowfile"
 	"github.com/weirstream/weir/topology/internal/connect/csvtext"
 	"github.com/weirstream/weir/topology/internal/connect/decode"
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 )
 
-func filled(c csvtext.Cell) bool { return len(c.Text) > 0 }
-
-// nextRow returns the next row that is not empty, or nil at the end. The result reuses the memory
-// of the parameter cells.
-func nextRow(s *csvtext.Scanner, cells []csvtext.Cell) (_ []csvtext.Cell, err error) {
-	for s.More() {
-		cells, err = s.Row(cells[:0])
-		if err != nil || slices.ContainsFunc(cells, filled) {
-			return cells, err
-		}
-	}
-	return nil, nil
-}
-
 // csvReader reads the rows below a header.
 type csvReader struct {
 	*builder
-	header
-	// types has the type of each column up to the last one with a name.
+	rows *rowfile.CSV
+	// types has the type of each column of rows.
 	types []*scalar.Type
 	// values converts cells to JSON. Unless the options name a decimal mark, it detects that mark from
 	// the numbers (Detect). value holds its result for the current cell.
@@ -36,26 +26,23 @@ type csvReader struct {
 }
 
 // readCSV finds the header, and adds each row below it to the table.
-func (b *builder) readCSV() (err error) {
-	r := csvReader{builder: b, values: csvtext.Converter{Dialect: *b.CSV, Detect: true}}
-	if r.header, err = b.findHeader(); err != nil {
+func (b *builder) readCSV() error {
+	r := csvReader{builder: b, rows: rowfile.NewCSV(b.text), values: csvtext.Converter{Dialect: *b.CSV, Detect: true}}
+	r.rows.Separator = b.CSV.Separator
+	if err := r.readHeader(); err != nil {
 		return err
 	}
-	r.values.Separator = r.rest.Separator
-	for _, name := range r.names {
+	r.values.Separator = r.rows.Separator
+	for _, name := range r.rows.Names {
 		r.types = append(r.types, b.TypeOf(name))
 	}
-	// Columns without a name at the end, as after a trailing separator, are not part of a row.
-	for r.names[len(r.types)-1] == "" {
-		r.types = r.types[:len(r.types)-1]
-	}
 	b.table.OpenEnded = !bytes.HasSuffix(b.text, []byte("\n"))
-	for cells := []csvtext.Cell(nil); ; {
-		if cells, err = nextRow(&r.rest, cells); err != nil {
-			return b.errorAt(cells[len(cells)-1].Offset, "column %d: %w", len(cells), err)
-		}
-		if cells == nil {
+	for {
+		cells, err := r.rows.Next()
+		if errors.Is(err, io.EOF) {
 			return nil
+		} else if err != nil {
+			return b.errorAt(r.rows.Offset, "%w", err)
 		}
 		if err := r.addRow(cells); err != nil {
 			return err
@@ -63,50 +50,61 @@ func (b *builder) readCSV() (err error) {
 	}
 }
 
-// addRow adds a row of cells to the table as a JSON object. It leaves out the columns without a
-// name. Further cells behind the last named column must be empty.
-func (r *csvReader) addRow(cells []csvtext.Cell) (err error) {
-	switch {
-	case len(cells) < len(r.types):
-		return r.errorAt(cells[len(cells)-1].Offset, "the row ends after column %d of %d; complete it, or remove it",
-			len(cells), len(r.types))
-	case slices.ContainsFunc(cells[len(r.types):], filled):
-		return r.errorAt(cells[len(r.types)].Offset,
-			"the row has %d columns, expected %d; put quotes around a value that contains %q",
-			len(cells), len(r.types), r.rest.Separator)
-	// Concatenated files repeat the header (r.cells), so skip a row that equals it. With a single
-	// column, such a row may be a real value that happens to equal the column's name.
-	case len(cells) > 1 &&
-		slices.EqualFunc(cells, r.cells, func(a, b csvtext.Cell) bool { return bytes.Equal(a.Text, b.Text) }):
-		return nil
+// readHeader finds the columns, which must include the declared fields and the key.
+func (r *csvReader) readHeader() error {
+	var wanted []string
+	for _, f := range r.Fields {
+		wanted = append(wanted, f.Name)
 	}
+	for _, name := range r.Key {
+		if !slices.Contains(wanted, name) {
+			wanted = append(wanted, name)
+		}
+	}
+	if r.CSV.Header == "false" {
+		if r.rows.AssumeHeader(wanted) {
+			return nil
+		}
+		return r.errorAt(0, "no single separator gives the first row the %d columns of fields; set csv.separator",
+			len(wanted))
+	}
+
+	switch err := r.rows.ReadHeader(wanted, false); {
+	case errors.Is(err, io.EOF):
+		return r.errorAt(0, "the file has no header, expected a row with the columns %q", wanted)
+	case errors.Is(err, rowfile.ErrNoHeader):
+		return r.errorAt(r.rows.Offset, "%w, or set csv.separator or csv.header", err)
+	case err != nil:
+		return r.errorAt(r.rows.Offset, "%w", err)
+	}
+	return nil
+}
+
+// addRow adds a row of cells to the table as a JSON object. It leaves out the columns without a name.
+func (r *csvReader) addRow(cells []csvscan.Cell) (err error) {
 	r.object = append(r.object[:0], '{')
-	for i, t := range r.types {
-		if r.names[i] == "" {
+	for i, name := range r.rows.Names {
+		if name == "" {
 			continue
 		}
-		if err = r.convert(cells[i], t); err == nil {
-			r.object, err = decode.AppendDeclared(csvtext.AppendName(r.object, r.names[i]), r.value, t)
+		if err = r.convert(cells[i], r.types[i]); err == nil {
+			r.object, err = decode.AppendDeclared(csvtext.AppendName(r.object, name), r.value, r.types[i])
 		}
 		if err != nil {
-			return r.errorAt(cells[i].Offset, "column %d (%s): %w", i+1, r.names[i], err)
+			return r.errorAt(r.rows.Offset+cells[i].Offset, "column %d (%s): %w", i+1, name, err)
 		}
 	}
-	return r.add(cells[0].Offset)
+	return r.add(r.rows.Offset + cells[0].Offset)
 }
 
 // convert sets r.value to the JSON value that a cell has as type t. An empty cell is null. Quotes
 // do not turn it into an empty string, because some programs quote every cell of a file.
-func (r *csvReader) convert(c csvtext.Cell, t *scalar.Type) (err error) {
+func (r *csvReader) convert(c csvscan.Cell, t *scalar.Type) (err error) {
 	c.Quoted = false
-	if !filled(c) {
+	if len(c.Text) == 0 {
 		c.Text = []byte(r.CSV.Null)
 	}
-	// Exports write ="007" to keep a spreadsheet from dropping the zeros.
-	if inner, ok := bytes.CutPrefix(c.Text, []byte(`="`)); ok && len(inner) > 0 &&
-		bytes.IndexByte(inner, '"') == len(inner)-1 {
-		c.Text = inner[:len(inner)-1]
-	}
+	c.Text = rowfile.WithoutFormula(c.Text)
 	r.value, err = r.values.Append(r.value[:0], c, scalar.Storage(t))
 	return err
 }

@@ -1,35 +1,34 @@
 package filetable
 
 import (
-	"bytes"
 	"errors"
+	"io"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/formats/rowfile"
 	"github.com/weirstream/weir/topology/internal/connect/csvtext"
 	"github.com/weirstream/weir/topology/internal/connect/decode"
 )
 
 // readJSON reads an array of objects, or one object after another.
 func (b *builder) readJSON() error {
-	for rest := b.text; ; {
-		rest = bytes.TrimLeft(rest, " \t\r\n\ufeff")
-		if len(rest) == 0 {
+	for rows := rowfile.NewJSON(b.text); ; {
+		object, err := rows.Next()
+		if errors.Is(err, io.EOF) {
 			return nil
 		}
-		at := len(b.text) - len(rest)
-		end, err := lazyjson.Skip(b.text, at)
-		if syntax, ok := errors.AsType[*lazyjson.SyntaxError](err); ok {
-			return b.errorAt(syntax.Offset, "the text is not JSON, expected %s", syntax.Want)
-		} else if err != nil {
-			return b.errorAt(at, "%w", err)
+		if err == nil {
+			_, err = lazyjson.Value(object)
 		}
-		rest = b.text[end:]
-		if b.text[at] == '[' {
-			err = lazyjson.Elements(b.text[at:end], b.addObject)
-		} else {
-			err = b.addObject(b.text[at:end])
+		switch syntax, invalid := errors.AsType[*lazyjson.SyntaxError](err); {
+		case invalid:
+			return b.errorAt(rows.Offset+syntax.Offset, "the text is not JSON, expected %s", syntax.Want)
+		case err != nil:
+			return b.errorAt(rows.Offset, "%w", err)
+		case rows.Deletes:
+			return b.errorAt(rows.Offset, "the line deletes a row; remove it, together with that row")
 		}
-		if err != nil {
+		if err := b.addObject(b.text[rows.Offset:][:len(object)]); err != nil {
 			return err
 		}
 	}

@@ -73,7 +73,7 @@ func (t *Table) Row(key []byte) []byte { return t.rows[string(key)].object }
 
 // Error is a mistake in the content of a file.
 type Error struct {
-	// Place is FILE:LINE:COLUMN, where the column counts characters.
+	// Place is FILE, or FILE:LINE:COLUMN, where the column counts characters.
 	Place string
 	// Cause may quote the content.
 	Cause error
@@ -138,7 +138,7 @@ func (s *Source) Parse(content []byte) (*Table, error) {
 	}
 	text, err := textfile.Decode(content)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", s.Path, err)
+		return nil, &Error{s.Path, err}
 	}
 	b := builder{Source: s, text: text, table: &Table{Digest: sum, rows: map[string]storedRow{}}}
 	if err := b.build(); err != nil {

@@ -68,8 +68,9 @@ func TestErrorsNameThePlace(t *testing.T) {
 		"sku,price\na,\"1":             "f:2:3: column 2: the quote is not closed",
 		"sku,price\nb\xe4r,1\n":        "f:2:2: the byte 0xe4 is not UTF-8",
 		"sku;price\na;1,5\nb;2.5\n":    `f:3:3: column 2 (price): "2.5" lacks the decimal mark ','`,
-		"[{\"sku\":\"a\"},\n":          "f:2:1: the text is not JSON",
-		"[{\"sku\":\"a\"},\n 1]":       "f:2:2: the value is not an object",
+		"[{\"sku\":\"a\"},\n":          "f:2:1: the JSON array is not closed",
+		"{\"sku\":\n x}":               "f:2:2: the text is not JSON",
+		"[{\"sku\":\"a\"},\n 1]":       "f:2:2: an element of the JSON array is not an object",
 		"{\"sku\":\"a\"}\n{\"sku\":1}": "f:2:8: field sku",
 	} {
 		if _, err := prices(text).Parse([]byte(text)); err == nil || !strings.HasPrefix(err.Error(), want) {

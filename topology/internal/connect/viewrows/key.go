@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/weirstream/weir/internal/contracts/viewdef"
+	"github.com/weirstream/weir/internal/formats/csvscan"
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/connect/csvtext"
@@ -91,7 +92,7 @@ func (d *decoder) csvKey(key []byte) ([]byte, error) {
 	if !utf8.Valid(key) {
 		return nil, errNotText
 	}
-	scanner := csvtext.Scanner{Text: key, Separator: ','}
+	scanner := csvscan.Scanner{Text: key, Separator: ','}
 	cells, err := scanner.Row(nil)
 	switch {
 	case err != nil:
@@ -113,7 +114,7 @@ func (d *decoder) csvKey(key []byte) ([]byte, error) {
 
 // ofCell returns the JSON value of a cell in a column of the given kind. An empty cell without
 // quotes is null.
-func ofCell(c csvtext.Cell, kind viewdef.Kind) []byte {
+func ofCell(c csvscan.Cell, kind viewdef.Kind) []byte {
 	if len(c.Text) == 0 && !c.Quoted {
 		return []byte(null)
 	}

@@ -6,10 +6,12 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/textfile"
 )
 
 // The names of the calls that stand for a secret. They are not functions, because a secret never
@@ -34,6 +36,9 @@ type Secret struct {
 	From, Name string
 	// Skip leaves the key unread. The call can then be checked and described, but must not be applied.
 	Skip bool
+
+	// marked is the result of IsMarked for the content that read has got.
+	marked bool
 }
 
 // signer returns the HMAC of a message. It is a closure, so that printing it with package fmt, as in
@@ -62,8 +67,8 @@ func (s *Secret) load() (signer, error) {
 	}, nil
 }
 
-// read returns the key from the variable or the file. It strips one trailing line break from the
-// content of a file. The error for a file keeps only its cause, and not the path; see load.
+// read returns the key from the variable or the file. It strips a byte order mark and one trailing
+// line break from a file. The error for a file keeps only its cause, and not the path; see load.
 func (s *Secret) read() ([]byte, error) {
 	if s.From == SecretEnv {
 		key, set := os.LookupEnv(s.Name)
@@ -72,7 +77,8 @@ func (s *Secret) read() ([]byte, error) {
 		}
 		return []byte(key), nil
 	}
-	key, err := readStart(s.Name)
+	// The limit lets load see that a key in UTF-16 is too large, with or without a line end.
+	key, err := textfile.Read(s.Name, 2*maxSecretBytes+7)
 	if inner, ok := errors.AsType[*fs.PathError](err); ok {
 		hint := ""
 		if !filepath.IsAbs(s.Name) {
@@ -80,18 +86,37 @@ func (s *Secret) read() ([]byte, error) {
 		}
 		return nil, fmt.Errorf("the file that secretFile names cannot be read: %w%s", inner.Err, hint)
 	}
+	// A file without a mark may have random bytes, which need not pass as text.
+	if err == nil && hasMark(key) {
+		key, err = textfile.ToUTF8(key)
+		s.marked = !hasMark(key)
+		if err != nil {
+			return nil, fmt.Errorf("the file that secretFile names is no valid text: %w", err)
+		}
+	}
 	if line, ends := bytes.CutSuffix(key, []byte("\n")); ends {
 		key = bytes.TrimSuffix(line, []byte("\r"))
 	}
 	return key, err
 }
 
-// readStart reads enough of a file to tell whether it is too large, with or without a line end.
-func readStart(path string) ([]byte, error) {
-	f, err := os.Open(path) //nolint:gosec // the pipeline file names it
-	if err != nil {
-		return nil, err
+func hasMark(content []byte) bool {
+	return slices.ContainsFunc([]string{"\ufeff", "\xff\xfe", "\xfe\xff"}, func(mark string) bool {
+		return bytes.HasPrefix(content, []byte(mark))
+	})
+}
+
+// IsMarked reports whether the key comes from a file with a byte order mark, and so differs from the
+// bytes of that file. A second mark behind the first does not count: that is the way to keep a key that
+// begins with one. With Skip, IsMarked reads the file, and known is false if it cannot.
+func (s *Secret) IsMarked() (marked, known bool) {
+	if !s.Skip || s.From != SecretFile {
+		return s.marked, true
 	}
-	defer f.Close()
-	return io.ReadAll(io.LimitReader(f, maxSecretBytes+3)) // CR, LF and one byte too many
+	if info, err := os.Stat(s.Name); err != nil || !info.Mode().IsRegular() { // opening a pipe would block
+		return false, false
+	}
+	trial := *s
+	_, err := trial.read()
+	return trial.marked, !errors.Is(err, fs.ErrPermission)
 }

@@ -100,7 +100,7 @@ func hashes() Group {
 		"like a key: `17` and `\"17\"` have the same hash. Anyone can\n" +
 		"test guesses against a plain hash, so use `hmacSHA256` for personal data.\n\n" +
 		"Its `key` must be `secretEnv(\"NAME\")` or `secretFile(\"PATH\")`, of at most 64 KiB. " +
-		"One line end at the end of the file is removed.\n" +
+		"A byte order mark and one final line end are not part of the key.\n" +
 		"A relative `PATH` starts at the working directory, as for `password_file`, and not at the pipeline file. Only\n" +
 		"`weir run`, `dev`, `test` and `validate` read the key, and they fail at once without it. " +
 		"Weir never prints or stores it, and therefore\n" +

@@ -90,8 +90,8 @@ func Compile(e *expr.Expr, inputs Inputs) (Eval, *syntax.Error) {
 // Compiler holds the options of a compilation.
 type Compiler struct {
 	Inputs Inputs
-	// SkipSecrets leaves secrets unread. An evaluator that needs one must then not be called.
-	SkipSecrets bool
+	// OnSecret gets each secret before it is read, and may set its field Skip. It may be nil.
+	OnSecret func(*function.Secret)
 }
 
 // Compile is the function Compile with options. It evaluates a constant expression once, at compile

@@ -1,8 +1,6 @@
 package sqleval
 
 import (
-	"slices"
-
 	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/syntax"
 	"github.com/weirstream/weir/topology/internal/eval/function"
@@ -13,12 +11,8 @@ const keyedHash = "hmacSHA256"
 
 func isSecret(e *expr.Expr) bool { return isCall(e, function.SecretEnv, function.SecretFile) }
 
-// HasSecret reports whether e calls secretEnv or secretFile.
-func HasSecret(e *expr.Expr) bool { return isSecret(e) || slices.ContainsFunc(e.Args, HasSecret) }
-
 // keyedHash compiles hmacSHA256(message, key). The key must be a call of secretEnv or secretFile,
-// which names the environment variable or the file with the secret. The secret is read here, unless
-// c.SkipSecrets is set, in which case the evaluator must not be called.
+// which names the environment variable or the file with the secret. The secret is read here.
 func (c Compiler) keyedHash(e *expr.Expr) (Eval, *syntax.Error) {
 	message, invalid := c.Compile(e.Args[0])
 	if invalid != nil {
@@ -34,7 +28,10 @@ func (c Compiler) keyedHash(e *expr.Expr) (Eval, *syntax.Error) {
 	// Package function computes the hash. It takes the key from key.secret, so the operand's own
 	// value is only a placeholder.
 	key := fixed(null)
-	key.secret = &function.Secret{From: place.Name, Name: place.Args[0].Name, Skip: c.SkipSecrets}
+	key.secret = &function.Secret{From: place.Name, Name: place.Args[0].Name}
+	if c.OnSecret != nil {
+		c.OnSecret(key.secret)
+	}
 	eval, err := delegate(keyedHash, operand{eval: message}, key)
 	if err != nil {
 		return nil, syntax.Errorf(place.Pos, "%v", err)

@@ -1,9 +1,8 @@
-// Package csvtext converts between CSV and the JSON objects that a job works with. It serves the
-// records of topics and the files of package filetable.
+// Package csvscan splits CSV into cells, for the records of topics and for files.
 //
 // Package encoding/csv does not tell whether a cell was quoted, which separates null from an empty
 // string, and it needs an io.Reader for each record.
-package csvtext
+package csvscan
 
 import (
 	"bytes"
@@ -33,8 +32,10 @@ type Scanner struct {
 	Offset int
 }
 
+// ErrOpenQuote means that the text ends inside a quoted cell.
+var ErrOpenQuote = errors.New(`the quote is not closed; write "" for a quote inside quotes`)
+
 var (
-	errOpenQuote  = errors.New(`the quote is not closed; write "" for a quote inside quotes`)
 	errAfterQuote = errors.New(`text follows the closing quote; write "" for a quote inside quotes`)
 	errTooWide    = fmt.Errorf("the row has more than %d columns", MaxColumns)
 )
@@ -96,7 +97,7 @@ func (s *Scanner) quoted() (Cell, error) {
 	for ; s.More() && s.Text[s.Offset] == '"'; parts++ {
 		n := bytes.IndexByte(s.Text[s.Offset+1:], '"')
 		if n < 0 {
-			return c, errOpenQuote
+			return c, ErrOpenQuote
 		}
 		s.Offset += n + 2
 	}
