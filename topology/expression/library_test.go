@@ -190,11 +190,12 @@ func TestSecrets(t *testing.T) {
 	const mac = `"5bdcc146bf60754e6a042426089575c75a003f089d2739839dec58b964ec3843"` // RFC 4231, test case 2
 	t.Setenv("KEY", secret)
 	t.Setenv("EMPTY", "")
+	t.Setenv("BYTES", "\xff\xfeJ") // HMAC pads a key with zeros
 	t.Chdir(t.TempDir())
 	for name, text := range map[string]string{
 		"plain": secret, "line": secret + "\r\n", "large": strings.Repeat(secret, 1<<14) + "x\n",
 		"marked": "\ufeff" + secret + "\r\n", "wide": "\xff\xfeJ\x00e\x00f\x00e\x00\r\x00\n\x00",
-		"torn": "\xff\xfeJ\x00e",
+		"torn": "\xff\xfeJ\x00e", "kept": "\ufeff\xff\xfeJ\x00",
 	} {
 		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
@@ -204,6 +205,7 @@ func TestSecrets(t *testing.T) {
 	for key, want := range map[string]string{
 		`secretEnv("KEY")`: mac, `secretFile("plain")`: mac, `secretFile("line")`: mac,
 		`secretFile("marked")`: mac, `secretFile("wide")`: mac,
+		`secretFile("kept")`: outcome("hmacSHA256("+message+`, secretEnv("BYTES"))`, "{}"),
 		`secretFile("torn")`: refused + "the file that secretFile names is no valid text",
 		`"Jefe"`:             refused + "expected secretEnv", `Jefe`: refused + "expected secretEnv",
 		`secretEnv(name)`:   refused + "expected secretEnv",

@@ -26,7 +26,13 @@ type CSV struct {
 	header, cells []csvscan.Cell
 	// titleLines counts the lines above the header, if one of them is a title.
 	titleLines int
+	// exactSeparator is set for a Layout, whose cells keep their spaces. It may have several bytes, so
+	// the scanner gets standIn in its place.
+	exactSeparator string
 }
+
+// standIn is a byte that no UTF-8 text has.
+const standIn = "\xff"
 
 // NewCSV returns a reader of a text with LF line ends.
 func NewCSV(text []byte) *CSV { return &CSV{window: wholeText(text)} }
@@ -78,7 +84,10 @@ func (c *CSV) checkText(cells []csvscan.Cell) error {
 // that row. After an error, the last cell is the bad one.
 func (c *CSV) scan(buffer []csvscan.Cell, start int, separator byte) (cells []csvscan.Cell, end int, err error) {
 	split := func(text []byte, offset int) bool {
-		s := csvscan.Scanner{Text: text, Separator: separator, Trim: true, Offset: offset}
+		s := csvscan.Scanner{Text: text, Separator: separator, Trim: c.exactSeparator == "", Offset: offset}
+		if !s.Trim {
+			s.Text = bytes.ReplaceAll(text, []byte(c.exactSeparator), []byte(standIn))
+		}
 		cells, err = s.Row(buffer[:0])
 		return !errors.Is(err, csvscan.ErrOpenQuote)
 	}

@@ -1,8 +1,8 @@
 package rowfile
 
 import (
-	"bufio"
-	"encoding/csv"
+	"bytes"
+	"cmp"
 	"errors"
 	"io"
 	"strings"
@@ -45,129 +45,85 @@ func (l *Layout) NewReader(name string, in io.Reader) *Reader {
 	return &Reader{name: name, in: in, layout: l}
 }
 
-var errQuote = errors.New(`a quote is misplaced or not closed; put the value in quotes, ` +
-	`and write "" for a quote inside`)
-
-// budget is a reader that fails after left bytes. Its user resets left to maxRow for each row.
-type budget struct {
-	in   io.Reader
-	left int
-}
-
-func (b *budget) Read(p []byte) (int, error) {
-	if b.left <= 0 {
-		return 0, errTooLong
-	}
-	n, err := b.in.Read(p)
-	b.left -= n
-	return n, err
-}
-
-// headerlessRows reads CSV by the positions of its cells, with the options of Flink's format. Unlike
-// CSV, it detects nothing, keeps spaces, and takes any character as the separator.
+// headerlessRows reads CSV by the positions of its cells.
 type headerlessRows struct {
-	*Layout
-	in     *csv.Reader
-	budget *budget
-	// With Unquoted, rows are read from lines and not from the CSV reader. line then counts the
-	// lines read.
-	lines *bufio.Reader
-	line  int
+	CSV
+	layout *Layout
 	// begun is true after the first row.
 	begun bool
 }
 
-func newHeaderlessRows(l *Layout, text io.Reader) *headerlessRows {
-	h := &headerlessRows{Layout: l, budget: &budget{in: text, left: maxRow}}
-	h.lines = bufio.NewReader(h.budget)
-	// A file that was converted twice has a second mark. A failure of the input repeats at the next read.
-	if start, _ := h.lines.Peek(len(mark)); string(start) == mark {
-		_, _ = h.lines.Discard(len(mark))
+// nextCells returns the next row that is neither an empty line nor a comment.
+func (h *headerlessRows) nextCells() (cells []string, err error) {
+	h.advance(h.length)
+	for h.has(0) && (h.text[0] == '\n' || h.text[0] == '#' && h.layout.Comments) {
+		h.advance(h.lineEnd(0))
 	}
-	h.in = csv.NewReader(h.lines)
-	h.in.Comma, h.in.FieldsPerRecord = l.Separator, -1
-	if l.Comments {
-		h.in.Comment = '#'
-	}
-	return h
-}
-
-// cells returns the next row and its line.
-func (h *headerlessRows) cells() (cells []string, line int, err error) {
-	if h.Unquoted {
-		return h.splitLine()
+	if !h.has(0) {
+		return nil, cmp.Or(h.failure(), io.EOF)
 	}
 
-	if cells, err = h.in.Read(); err == nil {
-		line, _ = h.in.FieldPos(0)
-	}
-	return cells, line, err
-}
-
-// splitLine returns the cells of the next line that is neither empty nor a comment, and its number.
-// It gives quotes no meaning. The last line of the file needs no line end.
-func (h *headerlessRows) splitLine() (cells []string, line int, err error) {
-	for {
-		text, err := h.lines.ReadString('\n')
-		if err != nil && (text == "" || !errors.Is(err, io.EOF)) {
-			return nil, 0, err
+	separator := string(h.layout.Separator)
+	if h.layout.Unquoted {
+		h.length = h.lineEnd(0)
+		line, ends := strings.CutSuffix(string(h.text[:h.length]), "\n")
+		if !ends {
+			err = h.failure()
 		}
-
-		h.line++
-		text = strings.TrimRight(text, "\r\n")
-		if text != "" && (!h.Comments || text[0] != '#') {
-			return strings.Split(text, string(h.Separator)), h.line, nil
-		}
+		return strings.Split(line, separator), err
 	}
+	h.exactSeparator = separator
+	h.cells, h.length, err = h.scan(h.cells, 0, standIn[0])
+	for _, cell := range h.cells {
+		cells = append(cells, strings.ReplaceAll(string(cell.Text), standIn, separator))
+	}
+	return cells, err
 }
 
-// next returns the next row as an object with the names of h.Columns. A bad quote that spans
-// several lines is an error even with Lenient.
+// next returns the next row as an object with the names of the layout's columns.
 func (h *headerlessRows) next() (Row, error) {
-	h.budget.left = maxRow
-	cells, line, err := h.cells()
-	if err == nil && h.SkipsFirst && !h.begun {
-		cells, line, err = h.cells()
+	cells, err := h.nextCells()
+	if err == nil && h.layout.SkipsFirst && !h.begun {
+		cells, err = h.nextCells()
 	}
 	h.begun = true
 
-	if bad, ok := errors.AsType[*csv.ParseError](err); ok {
-		if bad.Line > bad.StartLine {
-			// The CSV reader took the following lines for a part of the quoted cell. Skipping this row
-			// would silently lose them, although they may be good rows.
-			return Row{Line: bad.StartLine}, errQuote
-		}
-		return h.damaged(bad.StartLine, errQuote)
-	} else if err != nil {
-		return Row{}, err
+	switch text := h.text[:h.length]; {
+	case err == nil && !utf8.Valid(text):
+		return h.damaged(errors.New("the row is not UTF-8 text; save the file as UTF-8"))
+	case err == nil:
+		return h.object(cells)
+	// Skipping a bad quote that spans lines would silently lose them, although they may be good rows.
+	case errors.Is(err, h.err), errors.Is(err, errTooLong), bytes.Contains(bytes.TrimSpace(text), []byte("\n")):
+		return Row{Line: h.Line}, err
 	}
+	return h.damaged(err)
+}
 
-	if len(cells) > len(h.Columns) || len(cells) < len(h.Columns) && !h.Lenient {
-		return h.damaged(line, errors.New("the row has more or fewer columns than the table; "+
+func (h *headerlessRows) object(cells []string) (Row, error) {
+	if len(cells) > len(h.layout.Columns) || len(cells) < len(h.layout.Columns) && !h.layout.Lenient {
+		return h.damaged(errors.New("the row has more or fewer columns than the table; " +
 			"declare all columns in order, and check 'csv.field-delimiter'"))
 	}
 
 	var object []byte
 	for i, cell := range cells {
-		object = lazyjson.AppendQuoted(append(object, ','), []byte(h.Columns[i].Name))
-		switch {
-		case !utf8.ValidString(cell):
-			return h.damaged(line, errors.New("the row is not UTF-8 text; save the file as UTF-8"))
-		case cell == "" && !h.Columns[i].IsText, cell != "" && cell == h.Null:
+		object = lazyjson.AppendQuoted(append(object, ','), []byte(h.layout.Columns[i].Name))
+		if cell == "" && !h.layout.Columns[i].IsText || cell != "" && cell == h.layout.Null {
 			object = append(object, ":null"...)
-		default:
+		} else {
 			object = lazyjson.AppendQuoted(append(object, ':'), []byte(cell))
 		}
 	}
 	object[0] = '{' // replaces the comma before the first member
-	return Row{Line: line, Value: append(object, '}'), Untyped: true}, nil
+	return Row{Line: h.Line, Value: append(object, '}'), Untyped: true}, nil
 }
 
 // damaged returns a row that carries cause if the layout is lenient, and otherwise cause as the
 // error.
-func (h *headerlessRows) damaged(line int, cause error) (Row, error) {
-	if h.Lenient {
-		return Row{Line: line, Damage: cause}, nil
+func (h *headerlessRows) damaged(cause error) (Row, error) {
+	if h.layout.Lenient {
+		return Row{Line: h.Line, Damage: cause}, nil
 	}
-	return Row{Line: line}, cause
+	return Row{Line: h.Line}, cause
 }

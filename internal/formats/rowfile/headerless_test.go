@@ -1,24 +1,20 @@
 package rowfile
 
 import (
-	"errors"
 	"strings"
 	"testing"
 )
 
-func TestAnOpenQuoteHidesNoLaterRows(t *testing.T) {
-	layout := &Layout{Columns: []Column{{Name: "a"}}, Separator: ',', Lenient: true}
-	for text, want := range map[string]error{"\"x\n1\n2\n": errQuote, "x\"y\n1\n2\n": nil} {
-		row, err := newHeaderlessRows(layout, strings.NewReader(text)).next()
-		if !errors.Is(err, want) || row.Line != 1 {
-			t.Errorf("%q: got %v in line %d, want %v in line 1", text, err, row.Line, want)
+func TestALenientLayoutHidesNoRows(t *testing.T) {
+	layout := &Layout{Columns: []Column{{Name: "a"}, {Name: "b"}}, Separator: '§', Comments: true, Lenient: true}
+	for text, want := range map[string]string{
+		"\ufeff\ufeff#c\n\n x§\"§\n\"\n5\"": `3{"a":" x","b":"§\n"} 5{"a":"5\""} .`,
+		"\"x\n1\n2\n":                       "f:1: the quote is not closed",
+		"\"x\"y\n1\xff2\n3": `1f:1: text follows the closing quote; write "" for a quote inside quotes ` +
+			`2f:2: the row is not UTF-8 text; save the file as UTF-8 3{"a":"3"} .`,
+	} {
+		if got := readAll(t, layout.NewReader("f", strings.NewReader(text))); !strings.HasPrefix(got, want) {
+			t.Errorf("%q gives %s, want %s", text, got, want)
 		}
-	}
-}
-
-func TestNoMarkGetsIntoTheFirstCell(t *testing.T) {
-	layout := &Layout{Columns: []Column{{Name: "a"}}, Separator: ','}
-	if row, err := layout.NewReader("f", strings.NewReader("\ufeff\ufeffx")).Next(); string(row.Value) != `{"a":"x"}` {
-		t.Errorf("got %s, %v", row.Value, err)
 	}
 }

@@ -94,14 +94,13 @@ func (r *Reader) TitleLines() int {
 // detect sets r.format. A given layout decides it. Otherwise the file is JSON if its extension or its
 // first character suggests that, unless the extension is .csv or .tsv. line is that of an error.
 func (r *Reader) detect() (line int, err error) {
-	text := textfile.NewReader(r.in)
+	j := new(jsonRows)
+	j.window, r.format = window{Line: 1, in: textfile.NewReader(r.in)}, j
 	if r.layout != nil && r.layout.Columns != nil {
-		r.format = newHeaderlessRows(r.layout, text)
+		j.skip("")
+		r.format = &headerlessRows{CSV: CSV{window: j.window}, layout: r.layout}
 		return 0, nil
 	}
-
-	j := new(jsonRows)
-	j.window, r.format = window{Line: 1, in: text}, j
 	// A layout that gets here has no columns, which declares JSON. An empty file is JSON too.
 	if !j.skip("\n ") || r.layout != nil {
 		return 0, nil

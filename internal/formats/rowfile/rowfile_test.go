@@ -10,9 +10,13 @@ import (
 	"testing/iotest"
 )
 
-// read returns the line and the value of each row, and then any error.
-func read(t testing.TB, in io.Reader, columns ...Column) (text string) {
-	for rows := NewReader("f", in, columns); ; {
+func read(t testing.TB, in io.Reader, columns ...Column) string {
+	return readAll(t, NewReader("f", in, columns))
+}
+
+// readAll returns the line and the value of each row, and then any error.
+func readAll(t testing.TB, rows *Reader) (text string) {
+	for {
 		switch r, err := rows.Next(); {
 		case errors.Is(err, io.EOF):
 			return text + "."

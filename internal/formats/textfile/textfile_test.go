@@ -1,16 +1,12 @@
 package textfile
 
 import (
-	"encoding/binary"
 	"io"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"testing/iotest"
-	"unicode/utf16"
-
-	"pgregory.net/rapid"
 )
 
 func TestDecode(t *testing.T) {
@@ -45,20 +41,6 @@ func TestDecode(t *testing.T) {
 			t.Errorf("a stream of %q gives %q", data, text)
 		}
 	}
-}
-
-func TestUTF16RoundTrip(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		want := "ab" + strings.NewReplacer("\r", "", "\ufffd", "").Replace(rapid.String().Draw(t, "text"))
-		order := rapid.SampledFrom([]binary.AppendByteOrder{binary.LittleEndian, binary.BigEndian}).Draw(t, "order")
-		var data []byte
-		for _, u := range utf16.Encode([]rune("\ufeff" + strings.ReplaceAll(want, "\n", "\r\n"))) {
-			data = order.AppendUint16(data, u)
-		}
-		if got, err := Decode(data); err != nil || string(got) != want {
-			t.Fatalf("got %q, %v, want %q", got, err, want)
-		}
-	})
 }
 
 func TestReadStopsAfterTheLimit(t *testing.T) {

@@ -39,7 +39,7 @@ func TestAQueryReadsAFilesystemTable(t *testing.T) {
 		{") PARTITIONED BY (s)", "lake", "'json'", `{"id":3,"s":null}{"id":1,"s":"a/b"}`, ""},
 		{")", "rough.csv", "'csv'", "", "rough.csv:2: the row has more or fewer columns"},
 		{")", "inches.csv", "'csv', 'csv.disable-quote-character' = 'true'", `{"id":1,"s":"\"a"}{"id":2,"s":"5\""}`, ""},
-		{")", "inches.csv", "'csv', 'csv.field-delimiter' = ';'", "", "inches.csv:1: a quote is misplaced"},
+		{")", "inches.csv", "'csv', 'csv.field-delimiter' = ';'", "", "inches.csv:1: the row has more or fewer"},
 		{")", "plain.csv", "'csv', 'csv.ignore-first-line' = 'true'", `{"id":null,"s":""}{"id":1,"s":"b,\nc"}`, ""},
 		{")", "bad", "'csv'", "", "bad/2:2"},
 		{") PARTITIONED BY (s)", "bad", "'csv'", "", "is in no directory s=VALUE"},
