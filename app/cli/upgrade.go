@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -54,14 +55,11 @@ func (c *upgradeCommand) run(ctx context.Context) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if u.Comparison.Conversion != "" { // the job runs an earlier release
-		u.Comparison.Refusals = append(u.Comparison.Refusals, uncheckedDatabases(ctx, c.job.Settings.Graph)...)
-	}
 	if err := writeComparison(c.text, u.Comparison, shownNames(c.cmd, u.Comparison)); err != nil {
 		return u, err
 	}
 	if refusals := u.Comparison.Refusals; len(refusals) > 0 {
-		return u, &refusedStartError{u.Comparison.Against, refusals[0]}
+		return u, &refusedStartError{u.Comparison.Against, errors.Join(refusals...)}
 	}
 	fmt.Fprintln(c.text)
 	render.UpgradePlan(c.text, u)

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/weirstream/weir/sidecar/upgrade"
 )
 
 const twoDatabases = `SET 'pipeline.name' = 'j';
@@ -46,7 +48,7 @@ func TestAnUpgradeFindsTheDatabasesThatCannotBeChecked(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return fmt.Sprint(uncheckedDatabases(t.Context(), c.Graph))
+		return fmt.Sprint(upgrade.UncheckedDatabases(t.Context(), c.Graph))
 	}
 
 	if got := refusals(); strings.Count(got, "the server needs TLS") != 2 || strings.Contains(got, "horse") {

@@ -4,13 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/weirstream/weir/internal/broker/scan"
 	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/internal/report/notice"
-	"github.com/weirstream/weir/sidecar/internal/instance/revision"
-	"github.com/weirstream/weir/sidecar/internal/state/stored"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
@@ -20,14 +17,10 @@ import (
 // count it only at the key of a sink. A job with such tombstones would stop after the roll. This file
 // finds it by that count, or by its input.
 
-// checkDroppedDeletes warns of each key that tombstones reach or may reach. running is the revision of
-// the job. An edit may be the remedy, so only an unedited pipeline is refused, and only if it would stop.
-func (u *Upgrade) checkDroppedDeletes(ctx context.Context, running string) error {
+// checkDroppedDeletes warns of each key that tombstones reach or may reach. An edit may be the
+// remedy, so only an unedited pipeline is refused, and only if it would stop.
+func (u *Upgrade) checkDroppedDeletes(ctx context.Context) error {
 	s := &u.job.Settings
-	if !stored.IsOutdated(stored.Checkpoint{Manifest: u.last}) {
-		return nil
-	}
-
 	for _, path := range topology.KeylessPaths(s.Graph) {
 		found, err := u.findTombstones(ctx, path)
 		stops := found != "" && path.Stops
@@ -45,8 +38,8 @@ func (u *Upgrade) checkDroppedDeletes(ctx context.Context, running string) error
 			found, path.To, step.ErrKeylessTombstone)
 		u.Comparison.Changes = append(u.Comparison.Changes,
 			topology.Change{Operator: path.To, Fate: verb.Kept, Warning: true, Reason: reason})
-		if stops && slices.Contains(revision.Earlier(s), running) {
-			u.Comparison.Refusals = append(u.Comparison.Refusals, &RefusedError{reason})
+		if stops && u.isUnedited() {
+			u.refuse(&RefusedError{reason})
 		}
 	}
 	return nil

@@ -69,11 +69,11 @@ func TestAnUpgradeFindsDroppedTombstones(t *testing.T) {
 			if c.edits {
 				running = "another"
 			}
-			u := &Upgrade{job: job, Comparison: new(ops.Comparison), last: &checkpoint.Manifest{
+			u := &Upgrade{job: job, running: running, Comparison: new(ops.Comparison), last: &checkpoint.Manifest{
 				Plan: fmt.Sprintf(`{"plan_version":%d}`, version), Positions: []record.Position{{Source: "s", Topic: topic}},
 				Totals: totals.List{{Node: "out.key", Cause: "delete_dropped", Count: c.dropped}},
 			}}
-			if err := u.checkDroppedDeletes(t.Context(), running); err != nil {
+			if err := u.runChecks(t.Context()); err != nil {
 				t.Fatal(err)
 			}
 

@@ -2,6 +2,7 @@ package upgrade
 
 import (
 	"context"
+	"fmt"
 	"math"
 	"slices"
 
@@ -18,6 +19,18 @@ import (
 
 // A job stops at a gap in the compacted topic of a table if it is behind there for longer than the
 // topic keeps its tombstones. This file finds such a gap before the roll of an upgrade.
+
+// checkExpired adds a refusal if the job would stop at such a gap.
+func (u *Upgrade) checkExpired(ctx context.Context) error {
+	expired, err := u.job.findExpired(ctx, u.last)
+	if err != nil {
+		return fmt.Errorf("looking for gaps in the topics of the tables: %w", err)
+	}
+	if expired != nil {
+		u.refuse(expired)
+	}
+	return nil
+}
 
 // findExpired returns the error with which a start from last would stop at a gap, or nil.
 func (j *Job) findExpired(ctx context.Context, last *checkpoint.Manifest) (*tombstones.ExpiredError, error) {

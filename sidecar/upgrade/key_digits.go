@@ -1,7 +1,8 @@
 package upgrade
 
 import (
-	"github.com/weirstream/weir/sidecar/internal/state/stored"
+	"context"
+
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -9,11 +10,8 @@ import (
 // warnOfKeyDigits adds a warning for each sink in whose keys a release up to plan version 5 may have
 // cut timestamps. Such a key would stop the job after the roll. Those releases count no cuts, and a job
 // whose keys have only whole milliseconds is sound, so this is no refusal.
-func (u *Upgrade) warnOfKeyDigits() {
+func (u *Upgrade) warnOfKeyDigits(context.Context) error {
 	sinks := topology.CoarseKeySchemas(u.job.Settings.Graph)
-	if len(sinks) == 0 || !stored.IsOutdated(stored.Checkpoint{Manifest: u.last}) {
-		return
-	}
 	for _, name := range sinks {
 		u.Comparison.Changes = append(u.Comparison.Changes, topology.Change{
 			Operator: name, Fate: verb.Kept, Warning: true,
@@ -23,4 +21,5 @@ func (u *Upgrade) warnOfKeyDigits() {
 				"TIMESTAMP_LTZ(3)",
 		})
 	}
+	return nil
 }

@@ -41,9 +41,11 @@ func TestAnUpgradeWarnsOfKeysThatWereCut(t *testing.T) {
 		job := new(Job)
 		job.Settings.Graph = script.Graph
 		last := &checkpoint.Manifest{Plan: fmt.Sprintf(`{"plan_version":%d}`, c.planVersion)}
-		u := &Upgrade{job: job, last: last, Comparison: new(ops.Comparison)}
+		u := &Upgrade{job: job, running: "former", last: last, Comparison: new(ops.Comparison)}
 
-		u.warnOfKeyDigits()
+		if err := u.runChecks(t.Context()); err != nil {
+			t.Fatal(err)
+		}
 		warns := func(change topology.Change) bool { return change.Warning && change.Operator == "latest" }
 		if slices.ContainsFunc(u.Comparison.Changes, warns) != c.wantsAWarning {
 			t.Errorf("%+v: got the changes %v", c, u.Comparison.Changes)

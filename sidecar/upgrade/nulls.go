@@ -6,8 +6,6 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/broker/scan"
-	"github.com/weirstream/weir/sidecar/internal/instance/revision"
-	"github.com/weirstream/weir/sidecar/internal/state/stored"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -15,14 +13,10 @@ import (
 // Releases up to plan version 5 write a null into a column that is declared NOT NULL or PRIMARY KEY.
 // A job that has lately done so would stop after the roll. This file finds it by its output.
 
-// checkNulls adds a refusal for each output with such a null. running is the revision of the job. If
-// the upgrade also edits the pipeline, the edit may be the remedy, so a null causes only a warning.
-func (u *Upgrade) checkNulls(ctx context.Context, running string) error {
+// checkNulls adds a refusal for each output with such a null. If the upgrade also edits the
+// pipeline, the edit may be the remedy, so a null causes only a warning.
+func (u *Upgrade) checkNulls(ctx context.Context) error {
 	s := &u.job.Settings
-	if !stored.IsOutdated(stored.Checkpoint{Manifest: u.last}) {
-		return nil
-	}
-
 	for _, output := range u.last.Outputs {
 		rule := topology.NotNullOf(s.Graph, output.Topic)
 		if len(rule.Fields)+len(rule.KeyMembers) == 0 {
@@ -40,8 +34,8 @@ func (u *Upgrade) checkNulls(ctx context.Context, running string) error {
 			", which this release treats as a record error; give the column a value, as with COALESCE, or " +
 			"SET 'table.exec.sink.not-null-enforcer' to 'DROP' to leave such rows out, or to 'IGNORE' to go on writing them"}
 		u.Comparison.Changes = append(u.Comparison.Changes, change)
-		if slices.Contains(revision.Earlier(s), running) {
-			u.Comparison.Refusals = append(u.Comparison.Refusals, &RefusedError{change.Reason})
+		if u.isUnedited() {
+			u.refuse(&RefusedError{change.Reason})
 		}
 	}
 	return nil

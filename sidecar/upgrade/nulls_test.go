@@ -61,10 +61,10 @@ func TestAnUpgradeFindsTheNullsThatWouldStopTheJob(t *testing.T) {
 		if c.edits {
 			running = "another"
 		}
-		u := &Upgrade{job: job, Comparison: new(ops.Comparison), last: &checkpoint.Manifest{
+		u := &Upgrade{job: job, running: running, Comparison: new(ops.Comparison), last: &checkpoint.Manifest{
 			Plan: fmt.Sprintf(`{"plan_version":%d}`, version), Outputs: []checkpoint.Topic{{Topic: topic}},
 		}}
-		if err := u.checkNulls(t.Context(), running); err != nil {
+		if err := u.runChecks(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 

@@ -16,8 +16,8 @@ func (u *Upgrade) checkTableFiles(ctx context.Context) error {
 			return fmt.Errorf("the stored file of source %s: %w", file.Source, err)
 		}
 		if _, err := textfile.ToUTF8(content); err != nil {
-			return &RefusedError{fmt.Sprintf("source %s: %v, and run this command again once the job has loaded it",
-				file.Source, err)}
+			u.refuse(&RefusedError{fmt.Sprintf("source %s: %v, and run this command again once the job has loaded it",
+				file.Source, err)})
 		}
 	}
 	return nil

@@ -1,10 +1,10 @@
 package upgrade
 
 import (
-	"errors"
 	"testing"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/sidecar/internal/state/ops"
 )
 
 func TestAnUpgradeFindsAStoredTableThatItCannotRead(t *testing.T) {
@@ -22,8 +22,9 @@ func TestAnUpgradeFindsAStoredTableThatItCannotRead(t *testing.T) {
 			t.Fatal(err)
 		}
 		u := &Upgrade{job: job, last: &checkpoint.Manifest{TableFiles: []checkpoint.TableFile{{Source: "s", Blob: blob}}}}
-		if err := u.checkTableFiles(t.Context()); errors.As(err, new(*RefusedError)) != (name == "unmarked") {
-			t.Errorf("%s: got %v", name, err)
+		u.Comparison = new(ops.Comparison)
+		if err := u.checkTableFiles(t.Context()); err != nil || (u.Comparison.Refusals != nil) != (name == "unmarked") {
+			t.Errorf("%s: got the error %v and the refusals %v", name, err, u.Comparison.Refusals)
 		}
 	}
 }

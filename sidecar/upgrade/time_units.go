@@ -7,7 +7,6 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/internal/report/notice"
-	"github.com/weirstream/weir/sidecar/internal/state/stored"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -17,7 +16,7 @@ import (
 // checkTimeUnits adds a refusal for each source that has the notice, and still leaves a unit open.
 func (u *Upgrade) checkTimeUnits(ctx context.Context) error {
 	open := topology.OpenTimeUnits(u.job.Settings.Graph)
-	if len(open) == 0 || !stored.IsOutdated(stored.Checkpoint{Manifest: u.last}) {
+	if len(open) == 0 {
 		return nil
 	}
 	status, err := u.job.status(ctx)
@@ -27,7 +26,7 @@ func (u *Upgrade) checkTimeUnits(ctx context.Context) error {
 
 	for _, n := range status.Notices {
 		if source := stepname.Owner(n.Node); n.Cause == notice.EncodingInDoubt.String() && open[source] != nil {
-			u.Comparison.Refusals = append(u.Comparison.Refusals, &RefusedError{fmt.Sprintf(
+			u.refuse(&RefusedError{fmt.Sprintf(
 				"source %s has guessed the encoding of values, and this release does not guess the unit of a time in %s; "+
 					"declare the precision that the column has in the database, such as TIMESTAMP(3), or set encoding.time "+
 					"('weir.encoding.time' in SQL) to the connector's time.precision.mode",

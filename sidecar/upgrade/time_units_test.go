@@ -44,9 +44,9 @@ func TestAnUpgradeFindsTheTimesThatWereGuessed(t *testing.T) {
 		}}
 		job.Settings.Graph = script.Graph
 		last := &checkpoint.Manifest{Plan: fmt.Sprintf(`{"plan_version":%d}`, c.planVersion)}
-		u := &Upgrade{job: job, last: last, Comparison: new(ops.Comparison)}
+		u := &Upgrade{job: job, running: "former", last: last, Comparison: new(ops.Comparison)}
 
-		err = u.checkTimeUnits(t.Context())
+		err = u.runChecks(t.Context())
 		refusals := fmt.Sprint(u.Comparison.Refusals)
 		if err != nil || strings.Contains(refusals, "the unit of a time in placed") != c.wantsARefusal {
 			t.Errorf("%+v: got the error %v and the refusals %s", c, err, refusals)

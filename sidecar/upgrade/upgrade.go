@@ -52,6 +52,9 @@ type Upgrade struct {
 
 	job  *Job
 	last *checkpoint.Manifest
+	// running is the revision of the job before the roll. It is empty if the job does not answer, or if
+	// the upgrade is resumed.
+	running string
 }
 
 // PlanUpgrade compares the pipeline with the job's state, and finds out what the job runs. version
@@ -69,40 +72,30 @@ func (j *Job) PlanUpgrade(ctx context.Context, version string) (u *Upgrade, err 
 		return nil, err
 	}
 	u.Comparison, err = ops.CompareUpgrade(ctx, &j.Settings, j.Catalog, u.last)
-	if err != nil || len(u.Comparison.Refusals) > 0 {
+	if err != nil {
 		return u, err
-	}
-	if expired, err := j.findExpired(ctx, u.last); err != nil {
-		return nil, fmt.Errorf("looking for gaps in the topics of the tables: %w", err)
-	} else if expired != nil {
-		u.Comparison.Refusals = []error{expired}
-		return u, nil //nolint:nilerr // a refusal is a result
 	}
 	if u.To.Revision, err = revision.Of(&j.Settings); err != nil {
 		return nil, err
 	}
 	u.To.Version = version
-	// silent is the error if the job does not answer. Only a resumed upgrade can do without an
-	// answer.
+	// silent is the error if the job does not answer. Only a resumed or refused upgrade can do without
+	// an answer.
 	all, silent := j.running(ctx)
-	if err := u.resume(ctx, all); err != nil || u.Resumed {
+	if err := u.resume(ctx, all); err != nil {
 		return u, err
 	}
-	if silent != nil {
+	if silent == nil && !u.Resumed {
+		u.running = all[0].Revision
+		u.startFrom(all)
+	}
+	if err := u.runChecks(ctx); err != nil {
+		return nil, err
+	}
+	if silent != nil && !u.Resumed && len(u.Comparison.Refusals) == 0 {
 		return nil, silent
 	}
-	if err := u.checkDroppedDeletes(ctx, all[0].Revision); err != nil {
-		return nil, err
-	}
-	if err := u.checkTableFiles(ctx); err != nil {
-		return nil, err
-	}
-	u.warnOfKeyDigits()
-	if err := u.checkTimeUnits(ctx); err != nil {
-		return nil, err
-	}
-	u.startFrom(all)
-	return u, u.checkNulls(ctx, all[0].Revision)
+	return u, nil
 }
 
 // noRequest fails while a rollback or a rebuild is pending.
