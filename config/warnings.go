@@ -13,14 +13,28 @@ import (
 
 // warnings returns the likely mistakes that do not make the configuration invalid.
 func (d *document) warnings(c *Config) []Fault {
-	return slices.Concat(d.environmentWarnings(), c.tracingWarnings(), d.lint(c, nil))
+	return slices.Concat(d.environmentWarnings(), c.tracingWarnings(), d.lint(c, nil), d.tableWaits(c))
+}
+
+// tableWaits returns one warning if steps wait for a quiet source by default. A bounded run reads its
+// input to the end, and so waits for none.
+func (d *document) tableWaits(c *Config) []Fault {
+	waits := c.Graph.DefaultWaits(func(string) bool { return c.ScriptBound() == "" })
+	if len(waits.Operators) == 0 {
+		return nil
+	}
+	return []Fault{d.locate(topology.Fault{Path: "operators." + waits.Operators[0], Message: waits.Text()})}
 }
 
 // IsAdvice reports whether one of c.Warnings only describes a default or an option without effect.
 // A correct pipeline can have such a warning, so a job only logs it. Any other warning is also
 // shown in the job's status.
 func (c *Config) IsAdvice(warning Fault) bool {
-	return c.doc != nil && c.doc.script != nil && slices.Contains(c.doc.script.advice, warning)
+	if c.doc == nil {
+		return false
+	}
+	isOfScript := c.doc.script != nil && slices.Contains(c.doc.script.advice, warning)
+	return isOfScript || slices.Contains(c.doc.tableWaits(c), warning)
 }
 
 // lint returns the warnings about the file, its script and the expressions of c, in the order of

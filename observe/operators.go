@@ -31,6 +31,7 @@ func FillOperators(
 			// A watermark is shown only for a step that uses it, and that has a source to move it.
 			if plan.Steps[i].Timed && len(feeding[i]) > 0 {
 				o.Watermark, o.Sources = jobstatus.WatermarkOf(step.Watermark.Load()), feeding[i]
+				o.WaitsFor = plan.WaitsFor(i)
 			}
 			if step.Backfilling.Load() {
 				o.Backfill = &jobstatus.Backfill{KeysLeft: step.BackfillKeys.Load()}
@@ -83,6 +84,7 @@ func clockOf(
 	if t := source.Time; t.IsEventTime() {
 		c.Time = &jobstatus.SourceTime{
 			DisorderSeconds: t.Disorder.Seconds(), IdleSeconds: t.Idle.Seconds(), FollowClock: t.FollowClock,
+			FollowTable: t.FollowTable, StatesFollow: t.StatesFollow,
 		}
 		behind := from.Behind
 		c.Behind = jobstatus.Histogram{

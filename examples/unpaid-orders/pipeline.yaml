@@ -15,13 +15,14 @@ sources:
   orders:
     topic: orders
     format: json
-    time: {from: at, disorder: 5s}
+    time: {from: at, disorder: 5s, follow: table}
     on_late: dead_letter
     late_topic: orders-late
   payments:
     topic: payments
     format: json
-    time: {from: at, disorder: 5s}
+    # While no payment arrives, the join waits. An outage of their producer thus causes no false report.
+    time: {from: at, disorder: 5s, follow: table}
     on_late: dead_letter
     late_topic: payments-late
 

@@ -164,7 +164,24 @@ func (l *lowering) eventTime(s section, r *relation.Relation) {
 		}
 	} else if idle := l.Script.Session.Idle; idle != "" {
 		s.setDefault("idle", idle)
+	} else if l.followsByDefault(r) {
+		s.setDefault("follow", "data")
 	}
+}
+
+// followsByDefault reports whether no step should wait for the table r while it is quiet. That is so
+// if its time is only when its records were written, as for PROCTIME(), and it has no idle timeout.
+func (l *lowering) followsByDefault(r *relation.Relation) bool {
+	t := r.Table
+	if t.Time != nil && !relation.IsProcTime(t.Time, nil) || t.SourceKey("time.idle") != "" {
+		return false
+	}
+	for other, isTimed := range l.timed {
+		if isTimed && other.Table != nil && other != r {
+			return true
+		}
+	}
+	return false
 }
 
 // chooseTimestamp decides whether the records keep their Kafka timestamps, which the event time

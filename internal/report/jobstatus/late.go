@@ -113,6 +113,9 @@ func (s *Status) delayText(c *SourceClock, n Notice, cause notice.Cause) string 
 		if c.Time.FollowClock {
 			remedy += " With " + s.worded("follow: data", "'weir.time.follow' = 'data'") +
 				", an outage of all producers makes no record late."
+		} else if c.Time.FollowTable && !c.Time.StatesFollow {
+			remedy += " With a longer timeout, also set " + s.worded("follow: table", "'weir.time.follow' = 'table'") +
+				", so that results still wait while all partitions are quiet."
 		}
 	case notice.Added:
 		reason = "behind the watermark at which an added partition or source started"

@@ -29,6 +29,9 @@ type Operator struct {
 	// Sources names the sources with event time and the tables that feed the operator. It is set only
 	// for an operator that uses watermarks.
 	Sources []string `json:"sources,omitempty"`
+	// WaitsFor names those of the sources for which the operator waits while they are quiet and its
+	// other sources go on.
+	WaitsFor []string `json:"waits_for,omitempty"`
 	// Backfill is absent unless the step is a table with an unfinished backfill.
 	Backfill *Backfill `json:"backfill,omitempty"`
 	// Retries is absent unless the operator has the option retry.
@@ -68,6 +71,10 @@ type SourceTime struct {
 	// FollowClock is true for follow: clock. The watermark of an idle partition then follows the wall
 	// clock.
 	FollowClock bool `json:"follow_clock,omitempty"`
+	// FollowTable is true for follow: table. That watermark then follows no other source.
+	// StatesFollow is false if the source has the default for both idle and follow.
+	FollowTable  bool `json:"follow_table,omitempty"`
+	StatesFollow bool `json:"states_follow,omitempty"`
 }
 
 // PartitionClock describes the event time of one partition.

@@ -42,6 +42,7 @@ const (
 	VerdictNotCommitting      VerdictKind = "not_committing"
 	VerdictWatermarkStalled   VerdictKind = "watermark_stalled"
 	VerdictInputWaiting       VerdictKind = "input_waiting"
+	VerdictTableQuiet         VerdictKind = "table_quiet"
 	VerdictDropping           VerdictKind = "dropping_records"
 	VerdictSinkBehind         VerdictKind = "sink_behind"
 	VerdictWatermarkBehind    VerdictKind = "watermark_behind"
@@ -72,6 +73,7 @@ func healthChecks() []healthCheck {
 		{VerdictWatermarkStalled, stalledWatermark},
 		{VerdictInputWaiting, waitingInput},
 		{VerdictDropping, droppedRecords},
+		{VerdictTableQuiet, quietTables},
 		{VerdictSinkBehind, laggingSink},
 		{VerdictWatermarkBehind, driftingWatermark},
 		{VerdictDiskLow, lowDisk},

@@ -39,8 +39,8 @@ const (
 	WaitLag WaitReason = "lag"
 	// WaitNoRecord means that the partition has had no record with an event time.
 	WaitNoRecord WaitReason = "no_record"
-	// WaitQuiet means that all partitions are idle, and the source is not set to follow the wall
-	// clock. Only a new record can then move the watermark.
+	// WaitQuiet means that all partitions of the source are idle, and that it has nothing else to
+	// follow. Only a new record can then move the watermark.
 	WaitQuiet WaitReason = "quiet"
 	// WaitIdle means that the partition is idle, so its watermark advances with other partitions or
 	// with the wall clock.
@@ -226,6 +226,9 @@ func (s *Status) explainCaughtUp(p sourcedPartition, holds string) *Wait {
 	case t.FollowClock:
 		return p.wait(WaitIdle, "%s: it is idle, so it follows the wall clock at a distance of %v (the idle "+
 			"timeout plus the %s).", holds, duration.Format(idle+disorder), keys.disorder)
+	}
+	if w := s.explainQuietTable(p, holds); w != nil {
+		return w
 	}
 	if slowest, active := s.firstPartition(func(other sourcedPartition) bool {
 		return s.meet(p, other) && !other.Idle

@@ -129,8 +129,13 @@ func (p *partition) raiseToCut(wall time.Time) {
 	}
 	// A table that several joins read has a further watermark for each join (reader.go). No
 	// checkpoint stores those, so every run raises them fully, as if the table had been quiet.
-	for i := range p.shared.followers {
-		p.shared.followers[i].watermark = record.MaxTime
+	for i, r := range s.readers {
+		f := &p.shared.followers[i]
+		if !s.time.FollowTable {
+			f.watermark = record.MaxTime
+		} else if furthest := r.group.job.Furthest; furthest != record.NoTime {
+			f.watermark = furthest - s.disorder
+		}
 	}
 }
 
@@ -153,7 +158,8 @@ func (p *partition) frontAtCut(next record.Front) record.Front {
 
 	job := &p.source.backlogGroup.job
 	if p.source.followsData() {
-		next.Settled = max(next.Settled, min(job.slowestActive, job.greatestOfStreams)+1, p.greatest()+1)
+		reached := min(job.slowestActive, job.greatestOfStreams, p.source.frontLimit())
+		next.Settled = max(next.Settled, reached+1, p.greatest()+1)
 	}
 
 	next.Released = next.Settled

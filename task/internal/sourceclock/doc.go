@@ -13,7 +13,8 @@
 // Two partitions meet if their records reach the same step that depends on event time. A partition
 // pauses once it has read a budget of bytes beyond the lowest watermark of those that it meets. The
 // watermark of an idle partition never causes another partition to pause. It may itself be
-// following the watermarks of the others, so both would wait for each other.
+// following the watermarks of the others, so both would wait for each other. Or its whole source
+// may be quiet, and the queries that do not read that source must go on.
 //
 // # The time of a TTL
 //

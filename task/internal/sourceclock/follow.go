@@ -21,6 +21,9 @@ import (
 //
 // Whatever the partition delivers later has reached Kafka after that fetch was sent. Each step
 // compares times of one process, so the clocks of the instances need not agree.
+//
+// With follow: table, only the records of the partition's own source count in step 1. A producer
+// that stops writing to all partitions at once then makes no record late, however long it pauses.
 
 // quiet is the part of a partition that serves idleness. Its times are those of the stopwatch.
 type quiet struct {
@@ -56,6 +59,28 @@ func (p *partition) endSilence(now time.Time) {
 			t.resumed = p.first - t.age.Milliseconds()
 		}
 	}
+}
+
+// briefQuiet is how long a partition with follow: table can be without records before other sources
+// stop pausing for it.
+const briefQuiet = time.Second
+
+// leadFor returns what the partition contributes to the lead of g. t is its trail for that group.
+func (p *partition) leadFor(g *group, t *trail, now time.Time) record.Lead {
+	lead, own := p.lead(t, now), p.source.time
+	if g.table == own {
+		return lead
+	}
+
+	if g.table != nil {
+		lead.Furthest = record.NoTime
+	}
+	// The wait for a quiet source has no end that the job could bring about, and other queries may
+	// read the sources of g. So those go on, and their records wait in the state.
+	if own.FollowTable && p.isQuietFor(briefQuiet) {
+		lead.Watermark = record.EndOfTime
+	}
+	return lead
 }
 
 // lead returns how far the partition has got, for the group to which t belongs. The partition is

@@ -120,6 +120,15 @@ func (s *source) quietPeriod() time.Duration {
 // with follow: clock, which follows the wall clock.
 func (s *source) followsData() bool { return s.estimated() || s.time.Idle > 0 && !s.time.FollowClock }
 
+// frontLimit returns the time beyond which Front.Settled of a quiet partition must not follow others.
+// A step that picks records by the order of their times waits for a quiet source as a window does.
+func (s *source) frontLimit() int64 {
+	if s.time.HoldsFront {
+		return s.group.job.Furthest
+	}
+	return record.EndOfTime
+}
+
 // updateFront recomputes the front of a partition. Read, Settled and Released start at the
 // partition's own time. They follow the other partitions only once it has been read to its end, and
 // not while it preloads, is at its cut or waits for the job's own writes. The front never falls.
@@ -181,7 +190,7 @@ func (p *partition) settled() int64 {
 	}
 
 	g := s.backlogGroup
-	reached := min(g.job.slowestActive, g.sightings.before(p.reach.watch.Add(-period)).greatestOfStreams)
+	reached := min(g.job.slowestActive, g.sightings.before(p.reach.watch.Add(-period)).greatestOfStreams, s.frontLimit())
 	own, present := max(p.clock.Greatest, p.latest), p.reach.wall.UnixMilli()+s.tolerated
 	// All records of another partition may come from a clock that runs fast. So do not follow it
 	// beyond the wall clock plus the tolerance, unless this partition has no times of its own or

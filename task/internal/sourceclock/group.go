@@ -11,10 +11,15 @@ import (
 // group is shared by the sources with event time that meet the same sources and have the same idle
 // period. A partition's watermark may follow other partitions while it is idle, and a partition may
 // pause for others that are behind. In both cases, only the partitions that it meets count.
+//
+// The topics of a source with follow: table share their group with no other source.
 type group struct {
 	// met has the indexes of the sources that the group meets, including its own.
 	met  []int
 	idle time.Duration
+	// table, unless it is nil, identifies the source whose event times alone can raise an idle
+	// partition of the group. All topics of a source share one Timing.
+	table *topology.Timing
 	// buffers is true if the records reach a step that stores them until the watermark passes them,
 	// such as a window. Otherwise reading ahead costs nothing, and needs no pause.
 	buffers bool
@@ -36,7 +41,11 @@ func (c *Clock) formGroups() {
 		if known[s.time] == nil {
 			met := append(c.opts.Plan.Meets(i), i)
 			slices.Sort(met)
-			known[s.time] = c.findGroup(&group{met: met, idle: s.time.Idle, buffers: len(c.opts.Plan.TimedSteps(i)) > 0})
+			g := &group{met: met, idle: s.time.Idle, buffers: len(c.opts.Plan.TimedSteps(i)) > 0}
+			if s.time.FollowTable {
+				g.table = s.time
+			}
+			known[s.time] = c.findGroup(g)
 		}
 		s.group = known[s.time]
 	}
@@ -47,7 +56,7 @@ func (c *Clock) formGroups() {
 // for both.
 func (c *Clock) findGroup(g *group) *group {
 	for _, other := range c.groups {
-		if other.idle == g.idle && slices.Equal(other.met, g.met) {
+		if other.idle == g.idle && other.table == g.table && slices.Equal(other.met, g.met) {
 			return other
 		}
 	}
@@ -79,7 +88,7 @@ func (c *Clock) updateGroups(others []*record.Watermark, now time.Time) {
 	for _, p := range c.partitions {
 		// The partition has one trail for each group in meets, in the same order.
 		for i, g := range p.source.meets {
-			g.own = combine(g.own, p.lead(&p.quiet.trails[i], now))
+			g.own = combine(g.own, p.leadFor(g, &p.quiet.trails[i], now))
 		}
 	}
 	for i, g := range c.groups {

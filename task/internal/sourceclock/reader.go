@@ -121,7 +121,7 @@ func (c *Clock) findReaders() {
 
 		r := &Reader{
 			Step: i, Rows: bufferOf(plan, name), restored: record.EndOfTime, job: unknownProgress,
-			group: c.findGroup(&group{met: met, idle: shared.idle}),
+			group: c.findGroup(&group{met: met, idle: shared.idle, table: shared.table}),
 		}
 		c.readers = append(c.readers, r)
 		for _, s := range topics {
@@ -143,8 +143,8 @@ func bufferOf(plan *topology.Plan, table string) (step int) {
 }
 
 // followingSources returns a source for each topic of the named one, if its idle partitions follow
-// the event times of other partitions (follow: data). name may be empty, for a step without a
-// table.
+// the event times of other partitions (follow: data or table). name may be empty, for a step
+// without a table.
 func (c *Clock) followingSources(name string) (topics []*source) {
 	for i := 0; name != "" && i < len(c.sources); i++ {
 		s := &c.sources[i]

@@ -92,8 +92,15 @@ type simulation struct {
 	moves bool
 }
 
-// simPlan has the sources a, b and c. Only a and b share an operator.
+// simPlan has the sources a, b and c. Only a and b share an operator. They have an idle timeout, and so
+// follow each other.
 func simPlan(t *testing.T, partitions topology.Partitions, subtasks int) *topology.Plan {
+	t.Helper()
+	return planWithTime(t, partitions, subtasks, verb.Arg{Name: "idle", Text: "10s"})
+}
+
+// planWithTime is simPlan with other options of the section time.
+func planWithTime(t *testing.T, partitions topology.Partitions, subtasks int, options ...verb.Arg) *topology.Plan {
 	t.Helper()
 	spec := topology.Spec{
 		Job: "j", Sinks: []topology.SinkSpec{{Name: "out", Topic: "out", From: []string{"shared", "apart"}}},
@@ -101,7 +108,7 @@ func simPlan(t *testing.T, partitions topology.Partitions, subtasks int) *topolo
 	for _, name := range []string{"a", "b", "c"} {
 		spec.Sources = append(spec.Sources, topology.SourceSpec{
 			Name: name, Topic: name, Format: "raw",
-			Time: verb.Arg{Name: "time", Items: []verb.Arg{{Name: "disorder", Text: "1s"}}},
+			Time: verb.Arg{Name: "time", Items: append([]verb.Arg{{Name: "disorder", Text: "1s"}}, options...)},
 		})
 	}
 	within := []verb.Arg{{Name: "deduplicate", Items: []verb.Arg{{Name: "within", Text: "1ms"}}}}

@@ -1,7 +1,9 @@
 package oracle
 
 import (
+	"cmp"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -46,7 +48,8 @@ func branches(sources []string, from map[string]string) string {
 
 func TestAnIdlePartitionFollowsOnlyTheSourcesThatItMeets(t *testing.T) {
 	for other, late := range map[string]int64{"b": 0, "[a, b]": 1} {
-		job := start(t, branches([]string{"a", "b"}, map[string]string{"one": "a", "two": other}), 2, nil)
+		text := branches([]string{"a", "b"}, map[string]string{"one": "a", "two": other})
+		job := start(t, strings.ReplaceAll(text, "disorder: 0s", "disorder: 0s, idle: 10s"), 2, nil)
 		send(t, job, at(0, 9000), of("b", at(0, 1)))
 		wait(t, job, 0)
 		wait(t, job, time.Minute)
@@ -54,6 +57,46 @@ func TestAnIdlePartitionFollowsOnlyTheSourcesThatItMeets(t *testing.T) {
 		wait(t, job, time.Second)
 		if n := delayedByIdleness(job); n != late {
 			t.Errorf("from: %s: idleness has delayed %d records, want %d", other, n, late)
+		}
+	}
+}
+
+func TestAQuietSourceFollowsAnotherOnlyIfItsOptionsSaySo(t *testing.T) {
+	const window, count = "window: {size: 1m}, aggregate: {n: count()}", "aggregate: {n: count()}, ttl: 1d"
+	for _, c := range []struct {
+		options, both, alone string
+		delayed              int64
+	}{
+		{both: window},
+		{both: window, options: ", idle: 10s", delayed: 1},
+		{both: window, options: ", follow: data", delayed: 1},
+		{both: window, options: ", idle: 10s, follow: table"},
+		{both: count, delayed: 1},
+		{both: count, alone: window},
+	} {
+		job := start(t, `
+sources:
+  a: {topic: a, format: json, time: {from: t, disorder: 0s}, on_late: drop}
+  b: {topic: b, format: json, time: {from: t, disorder: 0s`+c.options+`}, on_late: drop}
+operators:
+  both: {from: [a, b], key: id, `+c.both+`}
+  alone: {from: b, key: id, `+cmp.Or(c.alone, count)+`}
+sinks:
+  out: {from: both, topic: out}
+  other: {from: alone, topic: other}
+`, 2, nil)
+		send(t, job, at(0, 9000), of("b", at(0, 1)))
+		wait(t, job, 0)
+		wait(t, job, time.Minute)
+		wait(t, job, time.Minute)
+		if c.both == count && len(job.Output("out")) != 2 {
+			t.Errorf("%+v: the count with a TTL has %d of 2 results", c, len(job.Output("out")))
+		}
+
+		send(t, job, of("b", at(0, 2)))
+		wait(t, job, time.Second)
+		if n := delayedByIdleness(job); n != c.delayed {
+			t.Errorf("%+v: idleness has delayed %d records", c, n)
 		}
 	}
 }

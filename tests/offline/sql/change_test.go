@@ -25,6 +25,12 @@ func load(t *testing.T, name, text string) offline.Options {
 	t.Helper()
 	c, err := config.ParseWith(name, []byte(text), goFunctions(t))
 	must(t, err)
+	for _, s := range c.Graph.Sources {
+		// A script sets both options for a table whose WATERMARK serves only TTLs.
+		if s.KeepsTimestamps && s.Time.KeepsInvalid && s.Time.FollowTable {
+			t.Errorf("a step waits for %s, although only TTLs need its time:\n%s", s.Name, text)
+		}
+	}
 	return offline.Options{Graph: c.Graph, Start: time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)} // no record is ahead
 }
 

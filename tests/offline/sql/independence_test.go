@@ -27,7 +27,7 @@ const (
 CREATE TABLE live ` + sharedStream + `'topic' = 'live');
 CREATE TABLE delayed ` + sharedStream + `'topic' = 'delayed');
 CREATE TABLE stock ` + sharedTable + `'topic' = 'stock');
-CREATE TABLE rates ` + sharedTable + `'topic' = 'rates');
+CREATE TABLE rates ` + sharedTable + `'topic' = 'rates', 'scan.watermark.idle-timeout' = '10s');
 CREATE VIEW valid AS SELECT * FROM live WHERE n > 0;
 CREATE VIEW sums AS SELECT k, SUM(n) AS n FROM valid GROUP BY k;
 CREATE VIEW newest AS SELECT k, n, ts FROM live QUALIFY ROW_NUMBER() OVER (PARTITION BY k ORDER BY ts DESC) = 1;

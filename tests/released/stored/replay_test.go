@@ -41,6 +41,12 @@ type replay struct {
 // continueJob runs all steps of a fixture in virtual time, and returns the first deviation from its
 // results. open is called in virtual time. It may be nil if the job has no database.
 func continueJob(t *testing.T, f *fixture.Fixture, open func(*testing.T) database) (deviation error) {
+	withReplay(t, f, open, func(r *replay) { deviation = r.run() })
+	return deviation
+}
+
+// withReplay restores a fixture, and calls use in virtual time.
+func withReplay(t *testing.T, f *fixture.Fixture, open func(*testing.T) database, use func(*replay)) {
 	places := f.Places
 	places.Dir = t.TempDir()
 	t.Chdir(places.Dir) // a script may name its input by a relative path
@@ -59,9 +65,8 @@ func continueJob(t *testing.T, f *fixture.Fixture, open func(*testing.T) databas
 			db = open(t)
 			db.query(f.Tables)
 		}
-		deviation = newReplay(t, f, places, db).run()
+		use(newReplay(t, f, places, db))
 	})
-	return deviation
 }
 
 // newReplay restores the broker and the service at their recorded addresses in the virtual network.

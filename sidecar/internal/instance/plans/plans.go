@@ -17,6 +17,12 @@ import (
 func Digest(p *topology.Plan, g *topology.Graph) string {
 	b := g.Blueprint()
 	sum := digestOf(topology.PlanVersion, p, b)
+	for i := range g.Sources {
+		// The description of such a source is the same, but its subtasks exchange other progress.
+		if s := &g.Sources[i]; s.Time.IsEventTime() && s.Time.FollowTable {
+			sum = digest.Of([]byte(sum + " waits for " + s.Name))
+		}
+	}
 	if schemas := topology.ChosenSchemas(b); schemas != "" {
 		return digest.Of([]byte(sum + " reads " + schemas))
 	}

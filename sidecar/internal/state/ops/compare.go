@@ -61,9 +61,13 @@ func CompareSavepoint(
 		return nil, err
 	}
 	c, err := compareSavepoint(ctx, &s, stored.Savepoint{Saved: saved}, stored.CursorTransitions(&s, saved.Cursors))
-	// The store of a new job, which starts from the savepoint of another, may not exist yet.
-	if err != nil || saved.Job != s.Job {
+	if err != nil {
 		return c, err
+	}
+	c.refuse(stored.CheckWaits(&s, stored.Savepoint{Saved: saved}))
+	// The store of a new job, which starts from the savepoint of another, may not exist yet.
+	if saved.Job != s.Job {
+		return c, nil
 	}
 	return c, c.compareStarts(ctx, &s, catalog, saved.Positions)
 }
@@ -110,6 +114,7 @@ func compareUpgrade(
 	}
 
 	c := compare(s, from, list, ofSinks)
+	c.refuse(stored.CheckWaits(s, from))
 	c.Unmerged = unmergedAfter(s, from.Manifest, list)
 	if err := c.tryEntries(ctx, s, stored.CheckpointEntries(from, s, catalog), list); err != nil {
 		return nil, nil, err

@@ -68,6 +68,9 @@ func (l *loader) checkpoint(ctx context.Context, m *checkpoint.Manifest, manifes
 		return nil, err
 	}
 	from := stored.Checkpoint{Manifest: m}
+	if err := stored.CheckWaits(l.settings, from); err != nil {
+		return nil, err
+	}
 	layout, err := l.fitCheckpoint(from)
 	if err != nil {
 		return nil, err
@@ -194,6 +197,10 @@ type chosenSavepoint struct {
 // of --seek do not go back to the savepoint: the job keeps its own, and adds those that it lacks.
 func (l *loader) savepoint(ctx context.Context, chosen chosenSavepoint) (*draft, error) {
 	s := stored.Savepoint{Saved: chosen.saved}
+	// For a rollback or a rebuild, the job has made its choice when it continued its checkpoint.
+	if err := stored.CheckWaits(l.settings, s); err != nil && chosen.byFlag {
+		return nil, failure.WrapSavepoint(chosen.name, err)
+	}
 	layout, err := l.fitSavepoint(s, chosen.widths)
 	if err != nil {
 		return nil, err

@@ -32,7 +32,8 @@ func (c *compilation) sourceTime(path string, given verb.Arg, node *dag.SourceNo
 	given = args.Check(errorf, given, dag.TimeProperty().Keys)
 	node.Time = &dag.Timing{
 		Disorder: c.duration(given.Get("disorder"), 0, 0), Ahead: c.duration(given.Get("ahead"), dag.DefaultAhead, 0),
-		FollowClock: given.Get("follow").Text == "clock",
+		FollowClock: given.Get("follow").Text == "clock", FollowTable: given.Get("follow").Text == "table",
+		StatesFollow: given.Get("follow").Given() || given.Get("idle").Given(),
 	}
 	if idle := given.Get("idle"); idle.Text != "never" {
 		node.Time.Idle = c.duration(idle, dag.DefaultIdle, time.Millisecond)

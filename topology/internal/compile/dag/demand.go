@@ -83,6 +83,7 @@ func (g *Graph) Complete() {
 	g.addSortingStages()
 	g.findNeededColumns()
 	g.placeOrder()
+	g.findTableWaits()
 	g.findOrderings()
 	g.borrowRows()
 	g.findMoves()

@@ -48,14 +48,16 @@ func TimeProperty() verb.Property {
 			},
 			{
 				Name: "idle", Doc: "A partition that is read to its end and has delivered no event time for this " +
-					"long no longer holds the watermark back; 10s by default, or never. Outages and open transactions do not count.",
+					"long is idle, and follows what time.follow says; 10s by default, or never. " +
+					"Outages and open transactions do not count.",
 			},
 			{
-				Name: "follow", Enum: []string{"data", "clock"},
-				Doc: "What the watermark of an idle partition follows: " +
-					"data (the default) follows the partitions with which it shares an operator with state, " +
-					"and counts only records that have been in Kafka for time.idle. clock is the wall clock, " +
-					"which closes windows on a quiet topic but makes records late after an upstream outage.",
+				Name: "follow", Enum: []string{"table", "data", "clock"},
+				Doc: "What the watermark of an idle partition follows. table is the other partitions of its source, " +
+					"so results wait while the whole source is quiet. data is all partitions with which it shares " +
+					"an operator with state, and clock is the wall clock; both make records late after an upstream " +
+					"outage. The default is data if time.idle is set or no result needs the event time, " +
+					"and table otherwise.",
 			},
 			{
 				Name: "order", Enum: []string{"always", "on_demand"},
@@ -91,6 +93,11 @@ type Timing struct {
 	Idle time.Duration
 	// FollowClock makes the watermark of an idle partition follow the wall clock.
 	FollowClock bool
+	// FollowTable keeps that watermark from rising beyond the event times of its own source.
+	// HoldsFront does the same for record.Front.Settled. quiet_tables.go sets both by default.
+	FollowTable, HoldsFront bool
+	// StatesFollow is true if the pipeline has time.idle or time.follow, so that no default applies.
+	StatesFollow bool
 	// Preload makes the initial rows of a table valid since the beginning of time
 	// (record.Beginning), so that a join finds them for a record of any time.
 	Preload bool
