@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/app/recent"
@@ -38,8 +37,6 @@ func (r *Recent) Latest(ctx context.Context) ([]admin.DeadLetter, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot read dead letters: %w", err)
 	}
-	slices.Reverse(all) // for equal timestamps, the higher offset is newer
-	slices.SortStableFunc(all, func(a, b admin.DeadLetter) int { return b.Timestamp.Compare(a.Timestamp) })
 	return all, nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/base64"
 	"fmt"
+	"slices"
 	"time"
 	"unicode/utf8"
 
@@ -31,7 +32,7 @@ type Reader struct {
 // NewReader returns a reader for the given brokers.
 func NewReader(o kafka.Options) *Reader { return &Reader{options: o, turn: make(chan struct{}, 1)} }
 
-// Each visits the last committed records of each topic.
+// Each visits the last committed records of each topic, newest first.
 func (r *Reader) Each(ctx context.Context, topics []string, visit func(*scan.Topic, *scan.Record) error) error {
 	if len(topics) == 0 {
 		return nil
@@ -47,26 +48,44 @@ func (r *Reader) Each(ctx context.Context, topics []string, visit func(*scan.Top
 		return err
 	}
 	defer client.Close()
-	for _, topic := range topics {
-		if err := readEnd(ctx, client, topic, visit); err != nil {
+	ends := make([][]entry, len(topics))
+	for i, topic := range topics {
+		if ends[i], err = readEnd(ctx, client, topic); err != nil {
 			return fmt.Errorf("topic %s: %w", topic, err)
+		}
+	}
+	for _, e := range newestFirst(ends, len(topics)*records) {
+		if err := visit(e.topic, e.record); err != nil {
+			return fmt.Errorf("topic %s: %w", e.topic.Name, err)
 		}
 	}
 	return nil
 }
 
-func readEnd(
-	ctx context.Context, client *scan.Client, topic string, visit func(*scan.Topic, *scan.Record) error,
-) error {
+// readEnd returns the last committed records of a topic, newest first.
+func readEnd(ctx context.Context, client *scan.Client, topic string) ([]entry, error) {
 	t, err := client.Describe(ctx, topic)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	spans, err := client.Last(ctx, t, t.Spans, records)
+	partitions, err := lastEntries(ctx, client, t)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return client.Each(ctx, t, spans, func(r *scan.Record) error { return visit(t, r) })
+	chosen, spans := newestFirst(partitions, records), make([]scan.Span, len(t.Spans))
+	for _, e := range chosen {
+		spans[e.partition] = scan.Span{From: e.offset, To: t.Spans[e.partition].To}
+	}
+	err = client.Each(ctx, t, spans, func(r *scan.Record) error {
+		for i, e := range chosen {
+			if e.partition == r.Partition && e.offset == r.Offset {
+				chosen[i].record = r
+			}
+		}
+		return nil
+	})
+	// Retention or compaction may have deleted a record since it was chosen.
+	return slices.DeleteFunc(chosen, func(e entry) bool { return e.record == nil }), err
 }
 
 // Timestamp returns t, or the zero time if JSON cannot hold t.

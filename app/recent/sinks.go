@@ -1,12 +1,9 @@
 package recent
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/app/tail"
@@ -35,48 +32,27 @@ func (s *Sinks) Latest(ctx context.Context, sink string) ([]admin.SinkRecord, er
 		return nil, err
 	}
 	defer closeCatalog()
-	partitions, err := s.read(ctx, catalog, &stream)
+	list, err := s.read(ctx, catalog, &stream)
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the records of sink %s: %w", sink, err)
 	}
-	return newestFirst(partitions), nil
+	return list, nil
 }
 
-// newestFirst merges the records of partitions, each given by ascending offset, into one list that
-// starts with the newest. Timestamps come from the input and can go back, so they decide only
-// between partitions. Within a partition the offset decides, so the first record of a key in the
-// list is its current row.
-func newestFirst(partitions map[int32][]admin.SinkRecord) (list []admin.SinkRecord) {
-	rest := maps.Clone(partitions)
-	last := func(p int32) admin.SinkRecord { return rest[p][len(rest[p])-1] }
-	byTime := func(a, b int32) int { return cmp.Or(last(a).Timestamp.Compare(last(b).Timestamp), cmp.Compare(a, b)) }
-	for len(rest) > 0 {
-		p := slices.MaxFunc(slices.Collect(maps.Keys(rest)), byTime)
-		list = append(list, last(p))
-		rest[p] = rest[p][:len(rest[p])-1]
-		if len(rest[p]) == 0 {
-			delete(rest, p)
-		}
-	}
-	return list
-}
-
-// read returns the last records of each partition that has any, by ascending offset.
-func (s *Sinks) read(
-	ctx context.Context, catalog *serde.Catalog, stream *tail.Stream,
-) (map[int32][]admin.SinkRecord, error) {
+// read returns the last records of a stream, decoded.
+func (s *Sinks) read(ctx context.Context, catalog *serde.Catalog, stream *tail.Stream) ([]admin.SinkRecord, error) {
 	keys, badKeys := tail.NewDecoder(ctx, catalog, stream.Keys)
 	values, badValues := tail.NewDecoder(ctx, catalog, stream.Values)
 	if err := errors.Join(badKeys, badValues); err != nil {
 		return nil, err
 	}
-	partitions := map[int32][]admin.SinkRecord{}
+	var list []admin.SinkRecord
 	err := s.Reader.Each(ctx, []string{stream.Values.Topic}, func(_ *scan.Topic, r *scan.Record) error {
 		one := []*scan.Record{r}
 		if err := errors.Join(keys.Prepare(ctx, one), values.Prepare(ctx, one)); err != nil {
 			return err
 		}
-		partitions[r.Partition] = append(partitions[r.Partition], admin.SinkRecord{
+		list = append(list, admin.SinkRecord{
 			Position:  fmt.Sprintf("%s/%d/%d", stream.Values.Topic, r.Partition, r.Offset),
 			Timestamp: Timestamp(r.Timestamp),
 			Key:       Excerpt(keys.Decode(r).Bytes),
@@ -84,5 +60,5 @@ func (s *Sinks) read(
 		})
 		return nil
 	})
-	return partitions, err
+	return list, err
 }

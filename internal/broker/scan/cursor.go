@@ -37,6 +37,8 @@ type Cursor struct {
 	Known []int64
 	// Uncommitted adds the records of open and aborted transactions.
 	Uncommitted bool
+	// Markers adds the control records that commit or abort a transaction.
+	Markers bool
 	// LeadersOnly makes the cursor ignore the client's rack; see nearby.go.
 	LeadersOnly bool
 
@@ -238,6 +240,7 @@ func (c *Cursor) take(
 	decompressor, _ := c.fetcher.OptValue(kgo.WithDecompressor).(kgo.Decompressor) // a client always has one
 	got, next := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{
 		Topic: c.topic.Name, Partition: part.Partition, Offset: left.From, IsolationLevel: kgo.ReadCommitted(),
+		KeepControlRecords: c.Markers,
 	}, part, decompressor, nil)
 	if errors.Is(got.Err, kerr.OffsetOutOfRange) && !from.follower {
 		return nil, c.skipDeleted(ctx, part.Partition)

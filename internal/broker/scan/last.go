@@ -41,6 +41,21 @@ func (c *Client) Last(ctx context.Context, t *Topic, spans []Span, n int) ([]Spa
 	return last, nil
 }
 
+// Tails returns, for each partition of t, the span that holds its last n committed records.
+func (c *Client) Tails(ctx context.Context, t *Topic, n int) ([]Span, error) {
+	found, err := c.lastOfEach(ctx, t, t.Spans, n)
+	if err != nil {
+		return nil, err
+	}
+	tails := make([]Span, len(found))
+	for p, stamps := range found {
+		if len(stamps) > 0 {
+			tails[p] = Span{stamps[len(stamps)-1].offset, t.Spans[p].To}
+		}
+	}
+	return tails, nil
+}
+
 // lastOfEach returns the last n records of each partition, the highest offset first. The last n
 // offsets may hold fewer records, because of transaction markers, aborted records and compaction.
 // So it reads backwards in growing steps until it has enough.
