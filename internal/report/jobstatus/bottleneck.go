@@ -213,7 +213,7 @@ func slowFetch(s *Status) *Diagnosis {
 	}
 	for _, n := range nodesOf(s) {
 		l := loadOf(s, n.ID)
-		if n.Kind != SourceNode || !isLarge(s, lags[n.Name], l.OutPerSecond) {
+		if n.Kind != SourceNode || !isLarge(s, lags[n.Name], l.InPerSecond) {
 			continue
 		}
 		// Kafka is not to blame if the job has paused the source, or has not processed what it

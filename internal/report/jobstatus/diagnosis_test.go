@@ -133,7 +133,7 @@ func TestDiagnosis(t *testing.T) {
 			Degraded, "", "Source in lags by 5000",
 		},
 		{
-			"a lag of a moment", changes{lagging, func(s *Status) { s.Loads[in].OutPerSecond = 1e5 }},
+			"a lag of a moment", changes{lagging, func(s *Status) { s.Loads[in].InPerSecond = 1e5 }},
 			Healthy, "", "No bottleneck",
 		},
 		{

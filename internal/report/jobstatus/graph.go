@@ -72,8 +72,8 @@ type Load struct {
 	Node string `json:"node"`
 	// Subtasks is the number of subtasks that were measured.
 	Subtasks int `json:"subtasks"`
-	// RecordsIn and RecordsOut count since the start of the attempt. For a source both count the
-	// records read, and for a topic that is written the records that the brokers have acknowledged.
+	// RecordsIn and RecordsOut count since the start of the attempt. A source's output is what it
+	// has read and not rejected. For a topic that is written, both count the acknowledged records.
 	RecordsIn    int64   `json:"records_in"`
 	RecordsOut   int64   `json:"records_out"`
 	InPerSecond  float64 `json:"in_per_second"`

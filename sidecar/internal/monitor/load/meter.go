@@ -148,6 +148,9 @@ func (c *counts) add(n *node, steps []task.StepStats) {
 			c.in += steps[n.in].RecordsIn.Load()
 		}
 	}
+	for _, i := range n.parsers {
+		c.out = max(0, c.out-steps[i].Rejected.Load()-steps[i].Late.Load())
+	}
 	for _, i := range n.combiners {
 		c.in += steps[i].RecordsIn.Load()
 	}
@@ -178,8 +181,9 @@ func (m *Meter) window() period {
 func (m *Meter) Fill(s *jobstatus.Status) {
 	w := m.window()
 	seconds := max(time.Since(w.start).Seconds(), sampleInterval.Seconds())
-	// Rates and shares are rounded to two decimal places.
-	rate := func(records int64) float64 { return math.Round(float64(records)/seconds*100) / 100 }
+	// Rates and shares are rounded to two decimal places. The output of a source can fall, because a
+	// record counts from when it is read until it is rejected.
+	rate := func(records int64) float64 { return math.Round(float64(max(records, 0))/seconds*100) / 100 }
 	share := func(samples int) float64 {
 		return math.Round(float64(samples)/float64(max(w.samples, leastSamples))*100) / 100
 	}

@@ -95,6 +95,16 @@ func TestPreAggregatedOperatorCountsRecordsAndNotPartialResults(t *testing.T) {
 	}
 }
 
+func TestASourcePassesOnOnlyWhatItHasNotRejected(t *testing.T) {
+	g, plan := compile(t)
+	steps := make([]task.StepStats, len(plan.Steps))
+	steps[stepOf(plan, "orders", topology.RoleTime)].Rejected.Store(9)
+	traffic := func() Traffic { return Traffic{Read: map[string]int64{"orders": 521}} }
+	if got := NewMeter(g, plan, []Subtask{{Steps: steps}}, traffic).count()[0]; got != (counts{521, 512, 9, 0}) {
+		t.Errorf("the source has the counts %+v", got)
+	}
+}
+
 // stuck is a subtask whose state does not change.
 type stuck struct {
 	activity  int

@@ -17,6 +17,8 @@ type node struct {
 	// combiners are the steps that aggregate before the exchange. They count the node's input,
 	// because the step at index in receives only their partial results.
 	combiners []int
+	// parsers are the steps of a source that each record must pass before any reader gets it.
+	parsers []int
 	// chains lists the chains whose obstacles count for the node, in the order of its steps; see
 	// tally.go. The last one emits the node's results.
 	chains []int
@@ -52,6 +54,9 @@ func nodesOf(g *jobstatus.Graph, plan *topology.Plan) []node {
 			n.steps = append(n.steps, i)
 			if step.Combiner {
 				n.combiners = append(n.combiners, i)
+			}
+			if n.Kind == jobstatus.SourceNode && (step.Role == topology.RoleDecode || step.Role == topology.RoleTime) {
+				n.parsers = append(n.parsers, i)
 			}
 			if step.Async {
 				n.calls = step.Chain
