@@ -19,6 +19,9 @@ import (
 // maxKeyBytes limits the rendered entries of one key in a table that has several for each key.
 const maxKeyBytes = 16 << 20
 
+// noColumn describes the key of a SQL query in which all records share one key.
+const noColumn = "no column"
+
 // finder looks up keys of one operator. One goroutine uses it.
 type finder struct {
 	own *keyReader
@@ -132,7 +135,7 @@ func (r *keyReader) getText(ctx context.Context, key string) (*Row, error) {
 	refusal := &KeyError{Operator: r.row.Operator, KeyedBy: r.keyedBy, Cause: misfit}
 	if item := r.view.names().Of(r.row.Operator); item.OneKey && r.columns.columns == nil {
 		refusal.view = item.View
-		refusal.KeyedBy = "no column"
+		refusal.KeyedBy = noColumn
 		refusal.Cause = fmt.Errorf("%q does not fit; it has one key, []", key)
 	} else if r.columns.columns != nil {
 		refusal.view = item.View

@@ -221,6 +221,22 @@ func (v *View) Absent(operator, key string) *AbsentError {
 	return absent
 }
 
+// KeyedBy describes the key of an operator for people: its columns in a SQL job, and otherwise its
+// expression. It returns "" if neither is known.
+func (v *View) KeyedBy(operator string) string {
+	if columns := v.Absent(operator, "").columns; columns != "" {
+		return columns
+	}
+	r, err := v.reader(v.resolve(operator))
+	switch {
+	case err != nil:
+		return ""
+	case v.names().Of(r.row.Operator).OneKey:
+		return noColumn
+	}
+	return r.keyedBy
+}
+
 // Dump calls visit for each entry of an operator. The row is valid until visit returns. Entries are
 // sorted by subtask, table, key group and key. dir is a directory that does not exist yet. The
 // state of a checkpoint is restored there, one subtask at a time.

@@ -127,7 +127,8 @@ func TestRepliesToSeveralKeys(t *testing.T) {
 	text, err := j.reader.LookupKeys(t.Context(), "count", []string{"a", "none", "\xff\x00/", "a"})
 	head := fmt.Sprintf(`{"checkpoint":1,"taken":%q,"operator":"count",`, j.last.Created.UTC().Format(time.RFC3339Nano))
 	a, binary := head+`"key":"a","value":{"n":1}}`, head+`"key_base64":"/wAv","value":{"n":1}}`
-	if want := head + `"entries":[` + a + ",null," + binary + "," + a + "]}"; err != nil || string(text) != want {
+	want := head + `"entries":[` + a + ",null," + binary + "," + a + `],"keyed_by":"key"}`
+	if err != nil || string(text) != want {
 		t.Errorf("got  %s, %v\nwant %s", text, err, want)
 	}
 	var absent *admin.NoEntryError

@@ -38,8 +38,9 @@ func (r *Reader) LookupKeys(ctx context.Context, operator string, keys []string)
 }
 
 // keysReply returns {"checkpoint":N,"taken":TIME,"operator":NAME,"entries":[ROW or null,...]}.
+// If an entry is null, the key may have had the wrong form, so "keyed_by":TEXT follows the entries.
 func keysReply(ctx context.Context, v *view.View, operator string, keys []string) ([]byte, error) {
-	const end = "]}"
+	end, described := "]}", false
 	text := fmt.Appendf(nil, `{"checkpoint":%d,"taken":%q,"operator":`, v.Checkpoint,
 		v.Taken.UTC().Format(time.RFC3339Nano))
 	text = append(lazyjson.AppendQuoted(text, []byte(operator)), `,"entries":[`...)
@@ -54,6 +55,9 @@ func keysReply(ctx context.Context, v *view.View, operator string, keys []string
 			text = append(text, "null"...)
 		} else {
 			text = row.AppendJSON(text)
+		}
+		if row == nil && !described {
+			end, described = fmt.Sprintf(`],"keyed_by":%s}`, lazyjson.AppendQuoted(nil, []byte(v.KeyedBy(operator)))), true
 		}
 		if len(text)+len(end) >= admin.MaxStateReplyBytes {
 			return fmt.Errorf("%w: the reply exceeds %d MiB at keys[%d]; ask for fewer keys at a time",
