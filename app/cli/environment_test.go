@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/tests/kafkatest"
 )
 
@@ -65,6 +66,31 @@ func TestVariablesAloneRunAJobAndUpgradeIt(t *testing.T) {
 	// The variables that are left behind rewind nothing.
 	run(upgraded, 4, "1 2 20 30 40")
 	run(environment(10, "WEIR__FROM_SAVEPOINT=v1"), 5, "1 2 20 30 40 50")
+}
+
+func TestCommandsFindTheInstanceOfAScriptInAVariable(t *testing.T) {
+	address := servingWith(t, admin.Options{Group: aGroup{cluster: aCluster()}, Token: testToken})
+	script := fmt.Sprintf("SET 'weir.http.listen' = '%s'; SET 'weir.http.token_file' = '%s';\n",
+		address, tokenFile(t, testToken)) + fmt.Sprintf(sumsScript, "j", 1)
+	t.Setenv("WEIR__SQL", "SET 'pipeline.name' = 'page-views';"+script)
+	// Without this check, a failure would send the commands to the default address.
+	cmd := newStatus()
+	cmd.SetContext(t.Context())
+	if at, err := findTarget(cmd, nil); err != nil || at.Address != address {
+		t.Fatalf("the target is %+v, error %v, want %s", at, err, address)
+	}
+	says(t, exitFine, nil, "status")
+	says(t, exitFine, nil, "cluster", "remove", "weir-2")
+
+	t.Setenv("WEIR__SQL", "SET 'pipeline.name' = 'other';"+script)
+	if status, _, errOut := weir(t, "status"); status != exitFailed || !strings.Contains(errOut, "and not other") {
+		t.Errorf("status %d, want a refusal of the wrong job: %s", status, errOut)
+	}
+	says(t, exitFine, nil, "status", "--address", address)
+
+	t.Setenv("WEIR__SQL", "SELECT")
+	t.Setenv(listenVariable, address)
+	says(t, exitFine, nil, "status")
 }
 
 func TestTheScriptInAVariableIsChecked(t *testing.T) {

@@ -62,12 +62,18 @@ func stringFlag(cmd *cobra.Command, name string) string {
 	return value
 }
 
-// findTarget returns the target of a command whose pipeline file is optional.
+// findTarget returns the target of a command whose pipeline file is optional. A script in the
+// environment takes the place of that file, unless --address names an instance.
 func findTarget(cmd *cobra.Command, args []string) (*target, error) {
-	if stringFlag(cmd, "file") == "" && len(args) == 0 {
+	named := stringFlag(cmd, "file") != "" || len(args) > 0
+	if !named && cmd.Flags().Changed("address") {
 		return targetFromEnvironment(cmd)
 	}
 	c, file, err := loadNamed(cmd, args)
+	// The environment has no script, or one that is complete only with the flags of weir run.
+	if err != nil && !named {
+		return targetFromEnvironment(cmd)
+	}
 	if err != nil {
 		return nil, err
 	}
