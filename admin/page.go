@@ -59,18 +59,30 @@ func (s *Server) pageRoutes(mux *http.ServeMux) {
 	mux.HandleFunc("GET /api/v1/sinks/{sink}/records", s.sinkRecords)
 }
 
-// access tells whether the request could use a restricted route, so that the page can ask for the
-// token before it is refused.
+// permission tells whether a request could use some routes. Reason is Unauthorized if a token would
+// allow it.
+type permission struct {
+	Allowed bool   `json:"allowed"`
+	Reason  Reason `json:"reason,omitempty"`
+}
+
+// access tells whether the request could use all restricted routes, and whether it could read
+// views. The page can then ask for a token before it is refused.
 func (s *Server) access(w http.ResponseWriter, r *http.Request) {
-	refusal := s.authorize(r, "this request")
-	doc := struct {
-		Allowed bool   `json:"allowed"`
-		Reason  Reason `json:"reason,omitempty"`
-	}{Allowed: refusal == nil}
-	if refusal != nil {
-		doc.Reason = refusal.Reason
+	all := permission{Allowed: true}
+	if refusal := s.authorize(r, "this request"); refusal != nil {
+		all = permission{Reason: refusal.Reason}
 	}
-	s.answer(w, doc, nil)
+	views := all
+	if s.authorizeViews(r) == nil {
+		views = permission{Allowed: true}
+	} else if s.opts.ReadToken != "" {
+		views.Reason = Unauthorized
+	}
+	s.answer(w, struct {
+		permission
+		Views permission `json:"views"`
+	}{all, views}, nil)
 }
 
 func (s *Server) deadLetters(w http.ResponseWriter, r *http.Request) {

@@ -74,3 +74,18 @@ func TestPageRoutes(t *testing.T) {
 		}
 	}
 }
+
+func TestAccessAsksARemoteBrowserForTheReadToken(t *testing.T) {
+	h := (&Server{opts: Options{Job: jobWith(healthy()), Metrics: NewMetrics(), ReadToken: testToken}}).handler()
+	for token, views := range map[string]string{
+		"other": `{"allowed":false,"reason":"unauthorized"}`, testToken: `{"allowed":true}`,
+	} {
+		r, w := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/api/v1/access", nil), httptest.NewRecorder()
+		r.Header.Set("Authorization", "Bearer "+token)
+		h.ServeHTTP(w, r)
+		want := `{"allowed":false,"reason":"` + string(NotAllowed) + `","views":` + views + "}"
+		if got := strings.Join(strings.Fields(w.Body.String()), ""); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}

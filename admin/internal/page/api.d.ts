@@ -28,6 +28,7 @@ declare namespace Weir {
     warnings?: string[];
     past_warnings?: string[];
     notices?: Notice[];
+    redrivable?: { sink?: string }[];
     failures: { time: string; attempt: number; cause: string; error: string }[];
     last_retry?: { time: string; code: string; error: string };
     store: { failing_since?: string; error?: string; in_state_dir?: boolean };
@@ -176,5 +177,9 @@ declare namespace Weir {
   /** A JSON value in which each scalar and each name is its source text. */
   type Exact = string | Exact[] | { [name: string]: Exact };
 
-  interface Access { allowed: boolean; reason?: string }
+  interface Lookup { checkpoint: number; taken: string; entries: unknown[]; keyed_by?: string }
+
+  interface Permission { allowed: boolean; reason?: string }
+
+  interface Access extends Permission { views?: Permission }
 }

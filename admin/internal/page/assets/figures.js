@@ -11,13 +11,14 @@ const trends = new Map();
 
 /** @param {Weir.Status} s */
 export function showFigures(s) {
-  const rateOf = (/** @type {string} */ kind) =>
-    s.loads && sum((s.graph?.nodes ?? []).filter((n) => n.kind === kind).map((n) => loadOf(s, n)?.out_per_second ?? 0));
+  /** @type {(kind: string, field: "in_per_second" | "out_per_second") => number | undefined} */
+  const rateOf = (kind, field) =>
+    s.loads && sum((s.graph?.nodes ?? []).filter((n) => n.kind === kind).map((n) => loadOf(s, n)?.[field] ?? 0));
   const lag = s.sources.length > 0 && !s.sources.some((p) => p.unavailable_seconds) ? sum(s.sources.map((p) => p.lag)) : undefined;
   const waiting = s.subtasks.length > 0 ? sum(s.subtasks.map((t) => t.waiting)) : undefined;
   show("figures",
-    figure("Records in", rateOf("source"), rate),
-    figure("Records out", rateOf("sink"), rate),
+    figure("Records in", rateOf("source", "in_per_second"), rate),
+    figure("Records out", rateOf("sink", "out_per_second"), rate),
     figure("Lag", lag, short),
     figure("Waiting in the job", waiting, short),
     figure("Age of last commit", s.checkpoints.committed?.age_seconds, duration));

@@ -50,16 +50,29 @@ export const dateTime = (time) => new Date(time).toISOString().replace("T", " ")
 /** @param {string} time */
 export const clock = (time) => dateTime(time).slice(-12);
 
-/** Shortens a text to at most limit characters. @param {string} text @param {number} limit */
-export const clipped = (text, limit) => (text.length > limit ? `${text.slice(0, limit - 1)}…` : text);
+const characters = new Intl.Segmenter();
+
+/** Moves an index back to the start of its character, such as an emoji. @param {string} text @param {number} index */
+const boundary = (text, index) => characters.segment(text).containing(index)?.index ?? index;
+
+/** Shortens a text to at most limit code points, and cuts no character. @param {string} text @param {number} limit */
+export function clipped(text, limit) {
+  if (text.length <= limit) return text;
+  const start = text.slice(0, 2 * limit + 1); // a code point takes up to two units
+  const points = Array.from(start);
+  if (points.length <= limit) return text;
+  const end = points.slice(0, limit - 1).join("").length;
+  return `${start.slice(0, boundary(start, end))}…`;
+}
 
 /**
  * Shortens a name in its middle. Long names often share their beginning, so most of the end stays.
  * @param {string} name @param {number} limit
  */
 export function clippedName(name, limit) {
+  if (name.length <= limit) return name;
   const head = Math.floor(limit / 3);
-  return name.length > limit ? `${name.slice(0, head)}…${name.slice(head + 1 - limit)}` : name;
+  return `${name.slice(0, boundary(name, head))}…${name.slice(boundary(name, name.length + head + 1 - limit))}`;
 }
 
 /** Writes numbers as ranges, such as "0–3, 7". @param {number[]} numbers */

@@ -94,7 +94,7 @@ function figuresOf(s, n) {
   const watermark = watermarkOf(s, n);
   const time = watermark && `watermark ${watermarkAge(watermark, s.time)}`;
   const topic = n.topic && `topic ${n.topic}`;
-  if (n.kind === "source") return [`${rate(load?.out_per_second)} · lag ${short(lagOf(s, n))}`, time ?? topic ?? ""];
+  if (n.kind === "source") return [`${rate(load?.in_per_second)} · lag ${short(lagOf(s, n))}`, time ?? topic ?? ""];
   if (n.kind === "operator") return [`${rate(load?.in_per_second)} → ${rate(load?.out_per_second)}`, time ?? (n.keyed ? "keyed state" : "no state")];
   return [rate(load?.out_per_second), n.kind === "sink" ? (topic ?? "") : `${short(load?.records_out ?? 0)} written`];
 }

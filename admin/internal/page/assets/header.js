@@ -1,6 +1,7 @@
 // Shows which job this is, its state, the verdict and the diagnosis, and whether the instance answers.
 import { html, show } from "./dom.js";
 import { clock, duration, secondsBetween } from "./format.js";
+import { hasLetters, lettersLink } from "./letters.js";
 
 /** How long the page says that the instance has restarted. */
 const restartNoticeSeconds = 30;
@@ -14,16 +15,26 @@ let restarted = "";
 /** The subject of the last announcement to screen readers. */
 let announced = "";
 
+/**
+ * Updates the two places that follow the job even while the figures do not: the title, and the
+ * notice of a frozen page.
+ * @param {Weir.Status | undefined} s is undefined if the instance is unreachable.
+ */
+export function showPresent(s) {
+  const name = (s ?? last)?.job ?? "The instance";
+  const { level, summary } = s?.verdict ?? { level: "error", summary: "is unreachable" };
+  document.title = level === "ok" ? `${name} · Weir` : `⚠ ${name} ${summary} · Weir`;
+  show("frozen", html("p", { class: `verdict ${level}` }, `The page is frozen. At present, ${name} ${summary}.`));
+}
+
 /** @param {Weir.Status} s */
 export function showHeader(s) {
   if (last && last.instance === s.instance && last.started !== s.started) restarted = s.started;
   last = s;
-  const verdict = s.verdict;
-  document.title = `${verdict.level === "ok" ? "" : "⚠ "}${s.job} · Weir`;
   show("job", s.job);
   showIdentity(s, s.state);
-  showVerdict(s.job, verdict);
-  showDiagnosis(s.diagnosis, verdict);
+  showVerdict(s.job, s.verdict, s.verdict.level !== "ok" && hasLetters(s) && lettersLink());
+  showDiagnosis(s.diagnosis, s.verdict);
   show("notices", ...notices(s).map((text) => html("p", { class: "notice" }, text)));
   document.body.classList.remove("stale");
 }
@@ -53,13 +64,13 @@ function showIdentity(s, state) {
   show("identity", html("span", { id: "state", class: `badge ${level}` }, state), html("span", { class: "muted" }, facts.filter(Boolean).join(" · ")));
 }
 
-/** @param {string} name @param {Weir.Verdict} v */
-function showVerdict(name, v) {
+/** @param {string} name @param {Weir.Verdict} v @param {Element | false} [link] */
+function showVerdict(name, v, link) {
   const headline = `${name} ${v.summary}.`;
   const findings = v.findings.map((f) => html("p", {}, f.text, " ", f.advice));
   show("verdict", html("div", { class: `verdict ${v.level}` },
     html("span", { class: "sign", "aria-hidden": "true" }, signs[v.level]),
-    html("div", {}, html("strong", {}, headline), " ", ...findings)));
+    html("div", {}, html("strong", {}, headline), " ", ...findings, link)));
 
   // The figures in the text change every second, which is too often to read aloud.
   const subject = [v.kind, v.summary].join();

@@ -1,7 +1,7 @@
 // Shows the counts of rejected records and, with access, the latest dead letters.
 import { changes, session } from "./access.js";
 import * as api from "./api.js";
-import { note, show, table } from "./dom.js";
+import { html, note, show, table } from "./dom.js";
 import { count, exact, sum } from "./format.js";
 import { excerpt, place } from "./record.js";
 
@@ -15,6 +15,11 @@ let seen = "";
 /** The list is final once it was read after the commit of this checkpoint. */
 let settledAt = 0;
 let [wanted, due] = [true, 0];
+
+/** Reports whether the job has written dead letters in this attempt, or has some to redrive. @param {Weir.Status} s */
+export const hasLetters = (s) => s.subtasks.some((t) => t.dead_letters > 0) || (s.redrivable ?? []).some((r) => !r.sink);
+
+export const lettersLink = () => html("a", { href: "#letters" }, "Show the dead letters");
 
 /** @param {Weir.Status} s */
 export function showLetters(s) {
@@ -37,7 +42,7 @@ async function load(again) {
     if (session.allowed) showList(letters);
   } catch (error) {
     wanted = true;
-    if (error instanceof api.Refusal) show("letters", note(error.message));
+    if (session.allowed) show("letters", note(`The dead letters cannot be shown: ${api.explain(error)}`));
   }
   due = performance.now() + pauseMillis;
 }
@@ -56,7 +61,7 @@ function showList(letters) {
   const rows = letters.map((l) => [
     place(l.timestamp, l.origin ?? l.position), failedAt(l), l.error, excerpt(l.key), excerpt(l.value),
   ]);
-  show("letters", rows.length > 0 ? table(["Record", "Step", "Error|data", "Key|data", "Value|data"], rows) : note("No committed dead letters."));
+  show("letters", rows.length > 0 ? table(["Record", "Step|wraps", "Error|data message", "Key|data", "Value|data"], rows) : note("No committed dead letters."));
 }
 
 changes.addEventListener("change", () => {

@@ -25,16 +25,18 @@ export function showLookup(s) {
 
 async function lookUp() {
   if (!session.allowed) return note("Locked.");
+  const name = operator.value;
   try {
     // The key goes into the body, so it reaches no access log.
-    const text = await api.request(`state/${encodeURIComponent(operator.value)}`, { token: session.token, body: JSON.stringify({ keys: [key.value] }) });
-    const { checkpoint, taken, entries } = /** @type {{checkpoint: number, taken: string, entries: unknown[]}} */ (api.parse(text));
+    const text = await api.request(`state/${encodeURIComponent(name)}`, { token: session.token, body: JSON.stringify({ keys: [key.value] }) });
+    const { checkpoint, taken, entries, keyed_by: form } = /** @type {Weir.Lookup} */ (api.parse(text));
     const where = `checkpoint ${checkpoint} of ${dateTime(taken)}`;
-    if (!entries[0]) return note(`The key has no state in ${where}.`);
+    const hint = form ? ` ${name} is keyed by ${form}: give all these parts, and no others.` : "";
+    if (!entries[0]) return note(`Nothing was found for this key in ${where}.${hint}`);
     const entry = text.slice(text.indexOf("[", text.indexOf('"entries":')) + 1, text.lastIndexOf("]"));
-    return html("div", {}, note(`From ${where}:`), html("pre", { class: "data scrolls tall", tabindex: 0, role: "region", "aria-label": "State" }, clipped(indented(entry.slice(0, maxCharacters + 1)), maxCharacters)));
+    return html("div", {}, note(`From ${where}:`), html("pre", { class: "data scrolls tall", tabindex: 0, role: "region", "aria-label": "State" }, clipped(indented(clipped(entry, maxCharacters)), maxCharacters)));
   } catch (error) {
-    return note(`The lookup failed: ${api.explain(error)}`);
+    return note(`The lookup failed: ${api.explain(error).replace("keys[0]: ", "")}`);
   }
 }
 

@@ -8,6 +8,7 @@ import { storedBytes } from "./storage.js";
 import { byViews, inside } from "./views.js";
 
 const container = byId("graph", HTMLElement);
+const panel = byId("node", HTMLElement);
 
 /** @type {Weir.Status | undefined} */
 let last;
@@ -63,7 +64,7 @@ function loadFacts(s, n) {
   if (!l) return [["Topic", n.topic]];
   return [
     ["Topic", n.topic],
-    ["Records in", n.kind === "operator" && exact(l.records_in)],
+    ["Records in", (n.kind === "operator" || n.kind === "source") && exact(l.records_in)],
     ["Records out", exact(l.records_out)],
     ["Lag", n.kind === "source" && exact(lagOf(s, n))],
     ["Rejected", l.rejected && exact(l.rejected)],
@@ -139,10 +140,12 @@ onSelect(container, (id) => {
   selected = id === selected ? "" : id;
   selectedStep = "";
   redraw();
+  if (selected) panel.scrollIntoView({ block: "nearest" });
 });
-onSelect(byId("node", HTMLElement), (id) => {
+onSelect(panel, (id) => {
   selectedStep = id === selectedStep ? "" : id;
   redraw();
+  if (selectedStep) panel.lastElementChild?.scrollIntoView({ block: "nearest" });
 });
 addEventListener("resize", redraw);
 scriptChanges.addEventListener("change", redraw);

@@ -1,9 +1,10 @@
 // Shows the rows of a view. The first read makes the instance load the whole view, so none is chosen
 // at first. The table polls one page, because a stream of changes would begin with all rows.
 import { changes, session } from "./access.js";
+import { ageOf } from "./age.js";
 import * as api from "./api.js";
 import { byId, html, note, show } from "./dom.js";
-import { count, duration } from "./format.js";
+import { count } from "./format.js";
 import { columnsOf, rowsOf, rowsTable } from "./rows-table.js";
 
 const pageRows = 100;
@@ -28,6 +29,7 @@ let listedBy = "";
  * @property {string[]} pages has the tokens that lead to the current page
  * @property {string} [next] is the token of the following page
  * @property {boolean} [reading] is true during a request
+ * @property {{text: string, taken: number}} [shown] describes the rows in the table, and has the time of their checkpoint
  */
 
 /** @type {Selection} */
@@ -36,7 +38,7 @@ let selection = { filter: {}, pages: [] };
 /** @param {Weir.Status} s */
 export function showRows(s) {
   const run = `${s.started} ${s.attempt}`;
-  if (session.allowed && listedBy !== run) void listViews(run);
+  if (session.views && listedBy !== run) void listViews(run);
   else void refresh();
 }
 
@@ -47,7 +49,7 @@ async function listViews(run) {
     views = await api.views(session.token);
   } catch (error) {
     listedBy = "";
-    show("view-status", `The views cannot be listed: ${api.explain(error)}`);
+    showStatus(`The views cannot be listed: ${api.explain(error)}`);
     return;
   }
 
@@ -65,14 +67,14 @@ function showOptions(list, names) {
 }
 
 async function refresh() {
-  const view = session.allowed && views.find(({ name }) => name === chooser.value);
+  const view = session.views && views.find(({ name }) => name === chooser.value);
   form.hidden = !view;
   if (!view) show("view-status", whyNoRows());
   else if (!selection.reading) await read(view, selection);
 }
 
 function whyNoRows() {
-  if (!session.allowed) return "Locked. See Records below.";
+  if (!session.views) return "Locked. See Records below.";
   return views.length > 0 ? "The instance loads a view when you choose it." : "The job writes no table with a key.";
 }
 
@@ -87,9 +89,16 @@ async function read(view, asked) {
     const reply = await api.request(`views/${encodeURIComponent(view.name)}?${query}`, { token: session.token });
     if (asked === selection) showPage(view, reply);
   } catch (error) {
-    if (asked === selection) show("view-status", `The rows cannot be read: ${api.explain(error)}`);
+    if (asked === selection) showStatus(`The rows cannot be read: ${api.explain(error)}`);
   }
   asked.reading = false;
+}
+
+/** Rows stay in the table after a failed read, so their age stays too. @param {string | undefined} remark */
+function showStatus(remark) {
+  const { shown } = selection;
+  const rows = shown ? [`${shown.text}, `, ageOf(shown.taken), " old", remark && ". "] : [];
+  show("view-status", ...rows, remark);
 }
 
 /** @param {Weir.ServedView} view @param {string} reply */
@@ -101,10 +110,9 @@ function showPage(view, reply) {
   nextButton.disabled = !page.next;
   if (columns.length > 0) showOptions(column, columns);
 
-  const age = duration(page.age_ms / 1000);
   const place = page.next || selection.pages.length > 0 ? ` on page ${selection.pages.length + 1}` : "";
-  show("view-status", `${count(rows.length, "row")}${place} at checkpoint ${page.checkpoint}, ${age} old`,
-    page.incomplete && `. The view is incomplete: ${page.incomplete}`);
+  selection.shown = { text: `${count(rows.length, "row")}${place} at checkpoint ${page.checkpoint}`, taken: Date.now() - page.age_ms };
+  showStatus(page.incomplete && `The view is incomplete: ${page.incomplete}`);
   if (rows.length > 0) show("view-rows", ...rowsTable(columns, rows));
   else show("view-rows", note(page.next ? "No match so far. Next searches further." : "No rows."));
 }

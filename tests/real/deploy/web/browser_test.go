@@ -71,6 +71,16 @@ func open(t *testing.T, url string) *browser {
 	return b
 }
 
+// subtest runs f as a subtest, to which the browser reports meanwhile.
+func (b *browser) subtest(name string, f func()) {
+	parent := b.t
+	defer func() { b.t = parent }()
+	parent.Run(name, func(t *testing.T) {
+		b.t = t
+		f()
+	})
+}
+
 func (b *browser) visit(url string) {
 	b.t.Helper()
 	b.run(chromedp.Navigate("about:blank"))

@@ -105,7 +105,7 @@ func keepsRecordsText(b *browser) {
 	b.await("JSON.parse("+texts("#lookup-result pre")+").key", "^"+literal(hostileKey)+"$")
 	b.is(`window.hacked + " " + `+number("main script, main img, #records svg"), "undefined 0")
 	b.submit("?")
-	b.await(texts("#lookup-result"), `^The key has no state in checkpoint \d+`)
+	b.await(texts("#lookup-result"), `^Nothing was found for this key in checkpoint \d+.* is keyed by customer:`)
 }
 
 func showsResults(b *browser) {

@@ -37,14 +37,14 @@ func startLiveOrders(t *testing.T) liveOrders {
 		}
 	})
 
-	e.awaitPage(e.shop + "/")
-	e.awaitPage(e.weir + "/api/v1/views/totals")
+	awaitPage(t, "http://"+e.shop+"/")
+	awaitPage(t, "http://"+e.weir+"/api/v1/views/totals")
 	return e
 }
 
-func (e liveOrders) awaitPage(page string) {
-	programs.Wait{Patience: patience}.Until(e.t, page, func() error {
-		response, err := http.Get("http://" + page)
+func awaitPage(t *testing.T, url string) {
+	programs.Wait{Patience: patience}.Until(t, url, func() error {
+		response, err := http.Get(url)
 		if err != nil {
 			return err
 		}
