@@ -19,10 +19,14 @@ const (
 	// startsOperator has Written.TableStarts, which an earlier release may leave out in the same way.
 	startsOperator = "weir.table_starts"
 	marksOperator  = "weir.read_marks"
+	cutsOperator   = "weir.cuts"
 )
 
 // appendLasting appends the handles that m needs.
 func (m *Manifest) appendLasting(states []record.StateHandle) []record.StateHandle {
+	if len(m.Sinks.Cuts) > 0 {
+		states = append(states, supplement(cutsOperator, m.Sinks.Cuts))
+	}
 	if len(m.Sinks.Delivered)+len(m.Sinks.KeyForms) > 0 {
 		states = append(states, supplement(sinksOperator, m.Sinks))
 	}
@@ -57,6 +61,7 @@ func (m *Manifest) unpackLasting() error {
 		m.cutSupplement(eraOperator, &m.Era),
 		m.cutSupplement(marksOperator, &m.Marks),
 		m.cutSupplement(sinksOperator, &m.Sinks),
+		m.cutSupplement(cutsOperator, &m.Sinks.Cuts),
 	)
 }
 

@@ -10,4 +10,6 @@ type Sinks struct {
 	Delivered []record.Position `json:"delivered,omitempty"`
 	// KeyForms tells, by upsert topic, how its keys are written; see topology.KeyForms.
 	KeyForms map[string]string `json:"key_forms,omitempty"`
+	// Cuts has an entry for each table that gets whole checkpoints. It has a supplement of its own.
+	Cuts []Cuts `json:"-"`
 }

@@ -45,6 +45,8 @@ type attempt struct {
 	marks    readmark.Collector
 	// cursors are those of services, and delivered those of the other destinations.
 	cursors, delivered *deliver.Cursors
+	// cuts collects where settled checkpoints end in the topics of database tables.
+	cuts *deliver.CutTracker
 	// tables has the content of the sources that read a file.
 	tables      *tablefiles.Set
 	checkpoints *checkpoints
@@ -98,6 +100,7 @@ type steps struct {
 func (a *attempt) build() (err error) {
 	s := a.settings
 	a.cursors, a.delivered = deliver.NewCursors(a.Base.Cursors), deliver.NewCursors(a.Sinks.Delivered)
+	a.cuts = deliver.NewCutTracker(s, a.Written(), a.WrittenBefore, a.Sinks.Cuts)
 	a.bound = bounded.NewTracker(a.Bound, a.Ends, a.StartPositions())
 	a.tracker = repair.NewTracker(a.WrittenBefore, a.Repair)
 	a.databases = a.tracker.AwaitDatabases(a.settings.Graph)
@@ -176,6 +179,7 @@ func (a *attempt) report(ctx context.Context, r control.Report) error {
 	a.cursors.Update(r.Cursors)
 	a.marks.Add(int64(r.Checkpoint), r.Marks)
 	a.delivered.Update(r.Cursors)
+	a.cuts.Report(r.Checkpoint, r.Unsettled)
 	a.idleness.add(r.Idleness)
 	a.bound.Report(&r)
 	a.tracker.Report(&r)
@@ -189,10 +193,22 @@ func (a *attempt) Begin(first record.Identity) {
 	for _, w := range a.team.Workers {
 		w.Begin(first)
 	}
+	a.announceCuts(a.Base.Checkpoint)
 	a.started()
 	if len(a.Base.InFlight) > 0 {
 		a.settings.Logger.Info("input is paused until the in-flight records of the checkpoint are replayed",
 			"attempt", a.Number)
+	}
+}
+
+// announceCuts sends the workers the cuts as of the committed checkpoint n, if the job has any.
+func (a *attempt) announceCuts(n record.CheckpointID) {
+	cuts := a.cuts.Committed()
+	if cuts == nil {
+		return
+	}
+	for _, w := range a.team.Workers {
+		w.SetCuts(n, cuts)
 	}
 }
 

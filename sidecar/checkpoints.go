@@ -141,6 +141,7 @@ func (c *checkpoints) Prepare(ctx context.Context, done coordinator.Complete) (m
 		Bound: a.Bound, TableFiles: a.tables.Stored(),
 	}
 	a.tracker.Complete(m)
+	a.cuts.Complete(m)
 	a.keeper.Complete(m)
 	a.quiet.Observe(m.Positions, m.Written)
 	// A later repair must know which ranges of the input were far out of order. They are stored before
@@ -161,6 +162,8 @@ func (c *checkpoints) Committed(n record.CheckpointID, manifest record.Blob) {
 	c.attempt.membership.SetCheckpoint(manifest.Name, c.size.Load())
 	c.attempt.bound.Committed(n)
 	c.attempt.tracker.Committed(n)
+	c.attempt.cuts.Commit(n)
+	c.attempt.announceCuts(n)
 	// This commit has written the last records of the former outputs (see Prepare). Each further
 	// transaction of this attempt would still need those topics, so a new attempt starts without them.
 	if a := c.attempt; len(a.FormerOutputs) > 0 && !a.draining.Load() {

@@ -17,6 +17,7 @@ func (a *attempt) deliverLast(ctx context.Context) {
 
 	// The group is that of a job with one subtask, so this instance delivers all partitions.
 	group := deliver.NewGroup(s, a.catalog, nil, deliver.Partitions(s.Graph, a.Partitions, a.Widths), 1, []int{0})
+	group.SetCuts(a.coordinator.Status().Last.Checkpoint, a.cuts.Committed())
 	if err := group.CompleteTables(ctx, a.kafka); err != nil {
 		s.Logger.Warn("a database may lack the last results until the job runs again in this Kafka cluster", "error", err)
 	}

@@ -114,6 +114,7 @@ func markSinks(s *Subtask) {
 				continue
 			}
 			s.chains[chain].sink = s.opts.Sink
+			addWhole(s, s.chains[chain], t.Index)
 			switch {
 			// The plans of some tests describe no outputs.
 			case t.Index >= len(p.Outputs):

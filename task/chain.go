@@ -35,6 +35,8 @@ type chain struct {
 	// next step that its barrier has to pass.
 	passing *checkpoint
 	step    int
+	// whole has the outputs of the chain that a database takes in whole checkpoints (whole.go).
+	whole []int
 	// settles is true if the chain leads to an output that holds all rows or all tombstones until a
 	// settled barrier. Each barrier then waits for the due work of the chain.
 	settles bool

@@ -62,6 +62,8 @@ type checkpoint struct {
 	// asksToSettle is true if rows or errors wait for a settled barrier. serviceDown is true if
 	// calls wait for an unavailable service. Both go into the Report.
 	asksToSettle, serviceDown bool
+	// unsettledTopics becomes Report.Unsettled.
+	unsettledTopics []string
 	// parkAt is when a final barrier stops waiting for services, or zero for never.
 	parkAt time.Time
 }
@@ -159,6 +161,7 @@ func (s *Subtask) forward(c *chain) error {
 			return err
 		}
 	}
+	passWhole(s, c, cp)
 
 	// cp.settled tells whether a finite job or a repair is done (finite.go). cp.leavesResults tells
 	// whether results of earlier records are still to come (flushes.go).

@@ -85,7 +85,7 @@ func (r *reporter) save(ctx context.Context, cp *checkpoint) error {
 	report := Report{
 		Attempt: r.opts.Attempt, Checkpoint: cp.id, Subtask: r.opts.Index, Positions: cp.positions,
 		Align: cp.aligned, Freeze: cp.froze, ServiceDown: cp.serviceDown, Unsorted: cp.unsorted,
-		Idleness: cp.idleness, AsksToSettle: cp.asksToSettle,
+		Idleness: cp.idleness, AsksToSettle: cp.asksToSettle, Unsettled: cp.unsettledTopics,
 		Overtook: cp.overtaking, Idle: cp.idle, Settled: cp.settled && len(cp.overtaken) == 0, Results: cp.results,
 	}
 	report.Behind, report.Delays = delaysOf(cp, r.opts.Plan)

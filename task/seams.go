@@ -281,6 +281,8 @@ type Report struct {
 	// AsksToSettle is true if rows or errors wait for a settled barrier. The coordinator must then set
 	// record.Barrier.Settle until a checkpoint has no such report, and then resume all subtasks.
 	AsksToSettle bool `json:",omitempty"`
+	// Unsettled has the topics of database tables that the barrier has reached unsettled (whole.go).
+	Unsettled []string `json:",omitempty"`
 	// ServiceDown is true if calls wait for a service that is unavailable. No pause can then settle a
 	// barrier, so the coordinator ignores AsksToSettle in all reports of the checkpoint.
 	ServiceDown bool `json:",omitempty"`

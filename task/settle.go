@@ -50,6 +50,7 @@ func payloadBytes(records []record.Record) (n int) {
 func markSettling(s *Subtask) {
 	for _, c := range slices.Backward(s.chains) {
 		c.settles = len(c.netted) > 0 || slices.ContainsFunc(c.tombstones, (*heldTombstones).holdsAll)
+		c.settles = c.settles || len(c.whole) > 0 // see whole.go
 		for _, e := range s.opts.Plan.Edges {
 			c.settles = c.settles || e.From == c.index && s.chains[e.To].settles
 		}

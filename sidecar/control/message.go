@@ -32,6 +32,8 @@ type Message struct {
 	End       *End       `json:"end,omitempty"`
 	// Flush occurs only in a bounded run.
 	Flush *Flush `json:"flush,omitempty"`
+	// Cuts goes only to the workers of an attempt, which all have the coordinator's plan version.
+	Cuts *Cuts `json:"cuts,omitempty"`
 	// The worker sends Ready, Report, Failed, Leave, Ended and Services.
 	Ready    *Ready    `json:"ready,omitempty"`
 	Report   *Report   `json:"report,omitempty"`
@@ -192,6 +194,13 @@ type Committed struct {
 	Manifest string `json:"manifest,omitempty"`
 }
 
+// Cuts tells where the transactions of database tables may end, as of a committed checkpoint.
+type Cuts struct {
+	Attempt    record.Attempt      `json:"attempt"`
+	Checkpoint record.CheckpointID `json:"checkpoint"`
+	Topics     []checkpoint.Cuts   `json:"topics"`
+}
+
 // Flush says that a bounded run has read its input, so the worker stops its wall-clock timers.
 // Checkpoint is 0 while results are still due, and otherwise the checkpoint with the last results.
 // The worker makes those durable in the destinations, and then sets Report.Flushed.
@@ -343,6 +352,8 @@ func (m Message) about() (record.Attempt, bool) {
 		return m.Trigger.Barrier.Attempt, true
 	case m.Committed != nil:
 		return m.Committed.Attempt, true
+	case m.Cuts != nil:
+		return m.Cuts.Attempt, true
 	case m.Flush != nil:
 		return m.Flush.Attempt, true
 	case m.End != nil:
@@ -385,7 +396,7 @@ func decode(text []byte) (Message, error) {
 func known(part string) bool {
 	switch part {
 	case "deploy", "begin", "resume", "trigger", "committed", "end", "ready", "report", "failed", "leave", "ended",
-		"services", "view", "state", "flush",
+		"services", "view", "state", "flush", "cuts",
 		"preload", "preloaded", "idleness":
 		return true
 	}

@@ -74,6 +74,9 @@ type Env struct {
 	Deliveries Deliveries
 	// Tombstones describes the deletions in Topic.
 	Tombstones Tombstones
+	// NetChanges is true if Topic can have rows that show a part of a change. A JointWriter then writes
+	// only the last row of each key, where the table allows that.
+	NetChanges bool
 	// OpenLog connects to the sink's topic, for a writer that needs records of other partitions.
 	OpenLog func(context.Context) (Log, error)
 	// Others opens the destinations of the job's other sinks that write a table. They get no writers.

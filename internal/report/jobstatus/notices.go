@@ -247,6 +247,11 @@ func (s *Status) explainSinkNotice(n Notice, cause notice.Cause, subject string)
 		return fmt.Sprintf("%s got %s with an event time that the watermark had passed while the input was quiet. "+
 			"It may have written intermediate results for that time. Set %s to get fewer of them.",
 			subject, counted(n.Count, "change"), s.emit("on_checkpoint"))
+	case notice.WrittenInParts:
+		return fmt.Sprintf("%s wrote %s in transactions that did not end at a settled checkpoint, so a query could "+
+			"see a part of a change. Later transactions complete it. If a checkpoint was too large, shorten "+
+			"checkpoint.interval or raise the sink's timeout. Otherwise none had settled, or a partition was unreadable.",
+			subject, counted(n.Count, "record"))
 	case notice.ErrorReplaced:
 		return fmt.Sprintf("%s could not process %s that later input replaced before the checkpoint. "+
 			"on_error applies once such a row stays. Correct the producer, or guard the expression.",

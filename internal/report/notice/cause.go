@@ -124,6 +124,9 @@ const (
 	// quiet. A table that is sorted by time could not merge them with the other changes of that
 	// time.
 	SplitByQuiet
+	// WrittenInParts counts the records that a database table has got in a transaction which did not
+	// end at a settled checkpoint.
+	WrittenInParts
 	// ErrorReplaced counts the failing rows that a later input record replaced before on_error applied.
 	ErrorReplaced
 	// NullDropped counts the rows that an INSERT left out for a null in a NOT NULL column.
@@ -156,7 +159,7 @@ var names = [causes]string{
 	KeyMoved: "key_moved", MatchCut: "match_cut", FieldNulled: "field_nulled", KafkaKeyKept: "kafka_key_kept",
 	DeleteUnknown: "delete_unknown",
 	DeleteDropped: "delete_dropped", KeyShared: "key_shared", VersionExpired: "version_expired",
-	TableBehind: "table_behind", DeletionForgotten: "deletion_forgotten",
+	TableBehind: "table_behind", DeletionForgotten: "deletion_forgotten", WrittenInParts: "written_in_parts",
 	DelayedJoined: "delayed_joined", ClockSkew: "clock_skew", HistoryMixed: "history_mixed",
 	UnsettledHeld: "unsettled_held", UnsettledWritten: "unsettled_written",
 	DeletedEarly: "deleted_early", ErrorReplaced: "error_replaced", NullDropped: "null_dropped",

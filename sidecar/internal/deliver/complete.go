@@ -2,6 +2,7 @@ package deliver
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -34,7 +35,7 @@ func (g *Group) AwaitDurable(ctx context.Context, cluster *kafka.Cluster) error 
 		return err
 	}
 	for p, end := range ends {
-		for p.progress().cursor.Offset < end {
+		for now := p.progress(); now.lacks(end); now = p.progress() {
 			if err := sleep.For(ctx, endPoll); err != nil {
 				return err
 			}
@@ -46,9 +47,21 @@ func (g *Group) AwaitDurable(ctx context.Context, cluster *kafka.Cluster) error 
 // CompleteTables runs g, in place of Run, until each database has all committed results. Other
 // kinds of destinations are skipped. It is safe even if another process delivers to the same table,
 // because the cursors that the database stores fence one of the two writers. It notes the cursors
-// for package backlog, so g must have all partitions.
+// for package backlog, so g must have all partitions. A table that gets whole checkpoints is written
+// up to the last cut of SetCuts.
 func (g *Group) CompleteTables(ctx context.Context, cluster *kafka.Cluster) error {
 	g.readers = slices.DeleteFunc(g.readers, func(r *reader) bool { return topology.DestinationOf(r.sink).Table == nil })
+
+	var unsettled error
+	for _, r := range g.readers {
+		if r.table == nil {
+			continue
+		}
+		r.table.isLast = true
+		if news := r.table.announced.Load(); news != nil && news.Unsettled {
+			unsettled = fmt.Errorf("sink %s: the last checkpoint is not settled", r.sink.Name)
+		}
+	}
 
 	noting := ctx
 	ctx, stop := context.WithCancel(ctx)
@@ -62,5 +75,5 @@ func (g *Group) CompleteTables(ctx context.Context, cluster *kafka.Cluster) erro
 	if err != nil || len(g.readers) == 0 {
 		return err
 	}
-	return outputs.NoteCursors(noting, g.readers[0].catalog, delivered(g.resuming[0]))
+	return errors.Join(unsettled, outputs.NoteCursors(noting, g.readers[0].catalog, delivered(g.resuming[0])))
 }

@@ -17,12 +17,18 @@
 // coordinator writes them into the manifest (Cursors). A cursor passes only committed records, so
 // it is valid in any checkpoint and needs no barrier.
 //
+// # Whole checkpoints
+//
+// A database table with a key has one writer for all its partitions, whose transactions end at cuts. A
+// cut has the offsets at which a settled checkpoint ends in the topic. The coordinator collects the cuts
+// (cuts.go), and Group.SetCuts passes them to the reader (whole.go).
+//
 // # Goroutines
 //
 // A Group has one reader for each sink. A reader runs a consumer, one goroutine for each partition,
 // one that measures the lag, and one that checks for compaction. It has its own connections to
 // Kafka, because a broker answers the requests of a connection in order and the sources must not
-// wait for it.
+// wait for it. The reader of a table with whole checkpoints has one more goroutine, which writes.
 //
 // # Failures
 //

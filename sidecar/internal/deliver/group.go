@@ -40,7 +40,8 @@ type Group struct {
 	// resuming has the others, whose cursors checkpoints only note; see package backlog.
 	bySubtask, resuming map[int][]*partition
 	stopWait            time.Duration
-	// acknowledged has an element after the service has acknowledged records.
+	// acknowledged has an element when a reader needs another checkpoint, as after a service has
+	// acknowledged records.
 	acknowledged chan struct{}
 	// stop is closed by Stop, and stopped once no call is in flight any more.
 	stop, stopped chan struct{}
@@ -119,7 +120,7 @@ func NewGroup(
 // unitOf returns the number under which a partition is assigned to a subtask. A destination that
 // commits its partitions together has only one.
 func (t *target) unitOf(partition int) int {
-	if t.Together {
+	if t.Together || t.table != nil {
 		return 0
 	}
 	return partition
@@ -137,6 +138,9 @@ func (g *Group) targetOf(s *settings.Settings, catalog *checkpoint.Catalog, sink
 	}
 	if s.ExactlyOnce() {
 		t.covering = g.covering
+	}
+	if joinable, ok := t.to.(destination.Joinable); ok && isWhole(s, sink) {
+		t.table = g.newTable(joinable.Join())
 	}
 	return t
 }
@@ -165,6 +169,13 @@ func (g *Group) covering() record.CheckpointID {
 	return max(g.mu.restored, g.mu.snapshot)
 }
 
+// lastSnapshot returns the latest checkpoint that can have committed; see covering.
+func (g *Group) lastSnapshot() record.CheckpointID {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return max(g.mu.restored, g.mu.snapshot)
+}
+
 // envOf returns what the destination of a sink needs from the instance: a logger, a tracer, a way
 // to write files, access to the sink's topic, and the database destinations of the other sinks.
 // catalog is nil when envOf opens one of those other destinations.
@@ -181,6 +192,7 @@ func envOf(s *settings.Settings, catalog *checkpoint.Catalog, sink *topology.Sin
 	env := destination.Env{Sink: sink.Name, Topic: sink.Topic, Logger: logger, Tracer: s.Tracer, Files: newFiles}
 	env.Iceberg = func(t *iceberg.Target) destination.Destination { return newIceberg(s, catalog, sink.Topic, logger, t) }
 	env.Tombstones = topology.TombstonesOf(s.Graph, sink.Topic)
+	env.NetChanges = topology.NetsAtTable(s.Graph, sink)
 	env.OpenLog = func(ctx context.Context) (destination.Log, error) { return openLog(ctx, s.Kafka, sink) }
 	env.Others = func() (others []destination.Destination) {
 		for _, other := range s.Graph.ReadingBack() {
@@ -301,7 +313,7 @@ func (g *Group) AwaitEnd(ctx context.Context, cluster *kafka.Cluster) error {
 			return err
 		}
 		for _, p := range r.partitions {
-			for now := p.progress(); now.cursor.Offset < ends[topicPartition(now.cursor)] &&
+			for now := p.progress(); now.lacks(ends[topicPartition(now.cursor)]) &&
 				!now.problem.lasts(); now = p.progress() {
 				if err := sleep.For(ctx, endPoll); err != nil {
 					return err

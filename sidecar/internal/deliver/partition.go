@@ -64,9 +64,14 @@ type progress struct {
 	buffered int64
 	// parks is true while the writer has records that it tries again.
 	parks bool
+	// isHeld is true if the next record waits for a checkpoint that this Group will not learn of.
+	isHeld bool
 	// problem is nil unless the partition is blocked.
 	problem *problem
 }
+
+// lacks reports whether the destination is yet to get a record before end.
+func (p *progress) lacks(end int64) bool { return p.cursor.Offset < end && !p.isHeld }
 
 func newPartition(r *reader, cursor record.Position) *partition {
 	p := &partition{
@@ -167,41 +172,46 @@ func (p *partition) write(ctx, calls context.Context, b destination.Batch) (take
 	}
 }
 
-// awaitRetry handles a failed write of b. It records the cause for the status, and pauses unless
-// the destination asks for an immediate retry. destination.ErrWaiting is no failure, and only
-// causes a short pause. awaitRetry returns an error if there is no retry: ctx has ended, or the
-// stored cursor has moved and the reader must start again.
+// awaitRetry handles a failed write of b, and pauses before the retry. It returns an error if there is
+// no retry: ctx has ended, or the stored cursor has moved and the reader must start again.
 func (p *partition) awaitRetry(ctx context.Context, cause error, b destination.Batch) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
+	offset := b.Next.Offset
+	if len(b.Records) > 0 {
+		offset = b.Records[0].Offset
+	}
+	pause := p.noteFailure(cause, offset)
 	if errors.Is(cause, destination.ErrMoved) {
-		p.unblock() // an earlier problem is out of date
 		return cause
 	}
-	if errors.Is(cause, destination.ErrWaiting) {
+	return sleep.For(ctx, pause)
+}
+
+// noteFailure records for the status why a write from offset on has failed, and returns the pause
+// before the retry. destination.ErrWaiting and destination.ErrMoved are no failures, and make an
+// earlier problem out of date.
+func (p *partition) noteFailure(cause error, offset int64) time.Duration {
+	if errors.Is(cause, destination.ErrMoved) || errors.Is(cause, destination.ErrWaiting) {
 		p.unblock()
-		return sleep.For(ctx, waitingPoll)
+		return waitingPoll
 	}
 	r, refused := p.reader, ""
 	failed, ok := errors.AsType[*destination.Error](cause)
 	if !ok {
 		failed = &destination.Error{Cause: cause}
 	}
-	offset := b.Next.Offset
-	if len(b.Records) > 0 {
-		offset = b.Records[0].Offset
-	}
 	if failed.Refused {
 		refused = p.recordID(offset)
 	}
 	p.block(failed.Cause, refused)
 	if failed.AtOnce {
-		return nil
+		return 0
 	}
 	r.failing.Warn(r.logger, "a "+r.Key+" call failed; retrying",
 		"topic", r.sink.Topic, "partition", p.number, "offset", offset, "error", failed.Cause)
-	return sleep.For(ctx, max(p.delay.Next(), failed.RetryAfter))
+	return max(p.delay.Next(), failed.RetryAfter)
 }
 
 // advance records a successful write. next is the position after the taken records. It clears the
@@ -216,7 +226,7 @@ func (p *partition) advance(done destination.Progress, next record.Position) {
 
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.mu.cursor, p.mu.buffered = done.Cursor, next.Offset-done.Cursor.Offset
+	p.mu.cursor, p.mu.buffered = done.Cursor, max(0, next.Offset-done.Cursor.Offset)
 	p.mu.records += int64(done.Taken - done.Rejected - done.LeftAlone - done.Deferred)
 	p.mu.leftAlone += int64(done.LeftAlone)
 	p.mu.rejected += int64(done.Rejected)
@@ -245,6 +255,19 @@ func (p *partition) block(cause error, refused string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.mu.problem = p.mu.problem.followedBy(cause, refused)
+}
+
+func (p *partition) noteHeld() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.mu.isHeld = true
+}
+
+// noteNetted counts records as written that a later record of their key has replaced.
+func (p *partition) noteNetted(records int) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.mu.records += int64(records)
 }
 
 func (p *partition) noteEnd(offset int64) {

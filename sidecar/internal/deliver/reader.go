@@ -51,6 +51,8 @@ type target struct {
 	// covering returns the checkpoint that has committed the fetched records, or a later one, for
 	// destination.Batch.Checkpoint. It is nil if the job does not use transactions.
 	covering func() record.CheckpointID
+	// table is nil unless the destination gets whole checkpoints.
+	table *table
 }
 
 // reader delivers those partitions of one sink's topic that belong to this instance.
@@ -201,11 +203,11 @@ func (r *reader) consume(ctx, calls context.Context, cluster *kafka.Cluster) err
 	}
 	r.problem.Store(nil)
 	running, ctx := errgroup.WithContext(ctx)
-	for i, p := range active {
+	for _, p := range active {
 		at := record.SourcePartition{Partition: p.number}
 		p.markAt = func(offset int64) readmark.Mark { return c.Mark(at, offset) }
-		running.Go(func() error { return p.run(ctx, calls, c.Lane(i)) })
 	}
+	r.startWriters(ctx, calls, running, c, active)
 	running.Go(func() error {
 		r.measureLag(ctx, cluster)
 		return nil
@@ -216,6 +218,23 @@ func (r *reader) consume(ctx, calls context.Context, cluster *kafka.Cluster) err
 	})
 	running.Go(func() error { return unreadable(c.Run(ctx)) })
 	return running.Wait()
+}
+
+// startWriters starts the goroutines that pass the lanes of c to the destination.
+func (r *reader) startWriters(
+	ctx, calls context.Context, running *errgroup.Group, c *consumer.Consumer, active []*partition,
+) {
+	if r.table == nil || len(active) == 0 {
+		for i, p := range active {
+			running.Go(func() error { return p.run(ctx, calls, c.Lane(i)) })
+		}
+		return
+	}
+	j := newJoint(r, active)
+	for i, q := range j.queues {
+		running.Go(func() error { return j.read(ctx, q, c.Lane(i)) })
+	}
+	running.Go(func() error { return j.run(ctx, calls) })
 }
 
 // starting returns the context for a request to Kafka that precedes the fetches.

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -62,6 +63,9 @@ const upsertValue = `{"schema":{"type":"struct","fields":[{"type":"int64","field
 // BenchmarkUpserts compares weir run with Debezium's JDBC sink, from the same records in Kafka to the
 // same table. Weir also writes its sink's topic and reads it back. Each round has every key once, so
 // neither can merge updates. The first two rounds fill the table and warm the JVM.
+//
+// BENCH_BASELINE names another binary of Weir, which takes the place of the JDBC sink. BENCH_DELAY, such as
+// 2ms, delays each response of the database, and leaves the JDBC sink out.
 func BenchmarkUpserts(b *testing.B) {
 	db := postgrestest.Start(b)
 	u := upserts{
@@ -86,23 +90,49 @@ func BenchmarkMySQL(b *testing.B) {
 func (u *upserts) compare(b *testing.B) {
 	b.Setenv("WEIR_JDBC_SINK", "1")
 	u.kafka = kafkatest.Start(b)
-	systems := map[string]func(*testing.B){"weir": u.startWeir, "jdbc": u.startJDBC, "tuned-jdbc": u.startTunedJDBC}
-	for name, start := range systems {
-		b.Run(name, func(b *testing.B) {
+	u.url = u.db.URL()
+	if delay := os.Getenv("BENCH_DELAY"); delay != "" {
+		d, err := time.ParseDuration(delay)
+		check(b, err)
+		u.url = postgrestest.Delayed(b, u.url, d)
+	}
+	for _, s := range u.systems(b) {
+		b.Run(s.name, func(b *testing.B) {
 			u.db.Query(upsertTable)
-			u.topic = u.kafka.CreateTopic(name, upsertPartitions)
-			start(b)
+			u.topic, u.weirPID = u.kafka.CreateTopic(s.name, upsertPartitions), 0
+			s.start(b)
 			u.runRound(b)
 			u.runRound(b)
 			for b.Loop() {
 				u.runRound(b)
 			}
 			b.ReportMetric(float64(b.N*upsertRows)/b.Elapsed().Seconds(), "rows/s")
-			if name == "weir" {
+			if u.weirPID != 0 {
 				reportPeakMemory(b, u.weirPID)
 			}
 		})
 	}
+}
+
+type system struct {
+	name  string
+	start func(*testing.B)
+}
+
+// systems returns the writers to compare. Two binaries take turns, so that a drift of the machine shows.
+func (u *upserts) systems(b *testing.B) []system {
+	weirAt := func(name, binary string) system {
+		return system{name, func(b *testing.B) { u.startWeir(b, binary) }}
+	}
+	weir := weirAt("weir", programs.BuildWeir(b))
+	if binary := os.Getenv("BENCH_BASELINE"); binary != "" {
+		baseline := weirAt("baseline", binary)
+		return []system{baseline, weir, weir, baseline}
+	}
+	if os.Getenv("BENCH_DELAY") != "" {
+		return []system{weir}
+	}
+	return []system{weir, {"jdbc", u.startJDBC}, {"tuned-jdbc", u.startTunedJDBC}}
 }
 
 // BenchmarkUpsertsInTheServer gives the limit for BenchmarkUpserts. The database makes up the same rows
@@ -142,7 +172,9 @@ type upserts struct {
 	}
 	// jdbcURL ends with the name of the parameter that lets the driver merge statements.
 	section, user, jdbcURL string
-	weirPID                int
+	// url is the one that Weir gets.
+	url     string
+	weirPID int
 
 	kafka *kafkatest.Cluster
 	topic string
@@ -151,13 +183,13 @@ type upserts struct {
 
 func (u *upserts) brokers() string { return strings.Join(u.kafka.Brokers(), ",") }
 
-func (u *upserts) startWeir(b *testing.B) {
+func (u *upserts) startWeir(b *testing.B, binary string) {
 	dir := b.TempDir()
 	file := filepath.Join(dir, "pipeline.yaml")
 	check(b, os.WriteFile(file, fmt.Appendf(nil, upsertPipeline, u.section), 0o600))
 	u.kafka.CreateExactTopic(u.topic+".out", upsertPartitions)
-	env := []string{"TOPIC=" + u.topic, "DIR=" + dir, "BROKERS=" + u.brokers(), "URL=" + u.db.URL()}
-	u.weirPID = programs.Start(b, "weir", env, programs.BuildWeir(b), "run", file).Pid()
+	env := []string{"TOPIC=" + u.topic, "DIR=" + dir, "BROKERS=" + u.brokers(), "URL=" + u.url}
+	u.weirPID = programs.Start(b, "weir", env, binary, "run", file).Pid()
 }
 
 // reportPeakMemory reports the greatest resident size of a process, on Linux.

@@ -52,6 +52,8 @@ func (f *follower) handle(
 		t.with(func(s *worker.Deployment) { s.Trigger(m.Trigger.Barrier) })
 	case m.Committed != nil:
 		t.with(func(s *worker.Deployment) { s.Committed(m.Committed.Checkpoint) })
+	case m.Cuts != nil:
+		t.with(func(s *worker.Deployment) { s.SetCuts(m.Cuts.Checkpoint, m.Cuts.Topics) })
 	case m.Flush != nil:
 		t.with(func(s *worker.Deployment) { s.Flush(m.Flush.Checkpoint) })
 	case m.End != nil:

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/control"
@@ -230,6 +231,13 @@ func (m *remote) Run(ctx context.Context) error {
 		return &failure.LostMemberError{Instance: m.id, Cause: m.cause}
 	case <-ctx.Done():
 		return context.Cause(ctx)
+	}
+}
+
+// SetCuts implements worker.Worker.
+func (m *remote) SetCuts(n record.CheckpointID, cuts []checkpoint.Cuts) {
+	if s := m.present(); s != nil {
+		m.send(control.Message{Cuts: &control.Cuts{Attempt: s.attempt, Checkpoint: n, Topics: cuts}})
 	}
 }
 

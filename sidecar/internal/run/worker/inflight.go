@@ -142,7 +142,7 @@ const briefAlignment = 50 * time.Millisecond
 // result would then wait for a second checkpoint, which pauses the sources in order to settle. A
 // plan with such an output therefore aligns its barriers for a moment first.
 func (dep *Deployment) alignment() task.Alignment {
-	waits := func(o topology.Output) bool { return o.AwaitsSettled() }
+	waits := func(o topology.Output) bool { return o.AwaitsSettled() || o.Whole }
 	if dep.deploy.Alignment.Unaligned && slices.ContainsFunc(dep.plan.Outputs, waits) {
 		return task.Alignment{Timeout: briefAlignment}
 	}

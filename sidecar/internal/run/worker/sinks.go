@@ -4,6 +4,9 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/report/notice"
+	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/deliver"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/topology"
@@ -47,4 +50,12 @@ func (dep *Deployment) buildDeliveries() {
 	dep.deliveries = deliver.NewGroup(&s, dep.env.Catalog, d.Cursors, delivered, d.Subtasks, dep.local)
 	dep.deliveries.SetRestored(d.Checkpoint)
 	dep.deliveries.OnLoss(dep.losses.ofSink)
+	dep.deliveries.OnSplit(func(sink string, records int64) {
+		dep.subtasks[dep.local[0]].Stats().Notices.Of(sink).Add(notice.WrittenInParts, records)
+	})
+}
+
+// SetCuts implements Worker.
+func (dep *Deployment) SetCuts(n record.CheckpointID, cuts []checkpoint.Cuts) {
+	dep.deliveries.SetCuts(n, cuts)
 }

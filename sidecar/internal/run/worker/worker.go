@@ -4,6 +4,7 @@ import (
 	"context"
 	"net"
 
+	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/remote/peer"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/assign"
@@ -26,6 +27,9 @@ type Worker interface {
 	Resume()
 	Trigger(b record.Barrier)
 	Committed(n record.CheckpointID)
+	// SetCuts tells the worker where the transactions of database tables may end, as of the committed
+	// checkpoint n. It does not block.
+	SetCuts(n record.CheckpointID, cuts []checkpoint.Cuts)
 	// Flush tells the worker that a bounded run has read all its input. The worker stops the wall
 	// clock of its operators, so that periodic timers cannot keep the job from ending. Unless n is 0,
 	// checkpoint n has the last results, which the destinations must still get. Flush does not block.

@@ -163,6 +163,9 @@ func SinksAfter(g *topology.Graph, written []checkpoint.Topic, last *checkpoint.
 	for i := 0; last != nil && i < len(sinks.Delivered); i++ {
 		sinks.Delivered[i], _ = outputs.FindCursor(last.Sinks.Delivered, sinks.Delivered[i])
 	}
+	if last != nil {
+		sinks.Cuts = last.Sinks.Cuts
+	}
 	return sinks
 }
 

@@ -20,5 +20,6 @@ func (p *planner) markNettedOutputs() {
 		o.Netted = !o.DeadLetter && !o.Former && !slices.ContainsFunc(p.graph.Sinks, writesEach)
 		o.Tombstones = p.netted.HoldOf(p.graph, o.Topic)
 		o.Announces = netting.FeedsDatabase(p.graph, o.Topic)
+		o.Whole = netting.DeliversWhole(p.graph, o.Topic)
 	}
 }

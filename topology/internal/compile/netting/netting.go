@@ -71,8 +71,8 @@ type Obstacle string
 //   - Appends is a sink whose records do not replace each other.
 //   - SharedTopic is a topic that several streams write.
 //   - TopicFrom is a sink that computes its topic.
-//   - Database is a sink that feeds a database, where a constraint or a trigger may need the order
-//     of the updates.
+//   - Database is a sink that feeds a database, where a constraint may need the order of the
+//     updates. The writer of the table nets them if it has none; see databases.go.
 //   - ReadBack is a topic that a source of the same job reads.
 const (
 	EveryUpdate Obstacle = "every_update"

@@ -315,6 +315,8 @@ type Output struct {
 	// That is for a topic that feeds a database, which may need a deletion to come before later
 	// changes of other keys; see package deletion.
 	Announces bool
+	// Whole is true if the topic feeds a database table whose transactions end at settled checkpoints.
+	Whole bool
 	// Refusals has an entry for each chain that writes results here.
 	Refusals []Refusal
 }

@@ -15,7 +15,8 @@ import (
 
 // memoryBytes estimates the memory that the destination needs. It has four connections, and each
 // holds a batch of 2 MiB three times: as rows, as the statement's parameters and as the message to
-// the database.
+// the database. A table with whole checkpoints has one connection, and queues records in the rest.
+// Only its largest checkpoints take up to half as much again.
 const memoryBytes = 4 * 3 * 2 << 20
 
 // dialect has the rules of a database for the definition of a table.
@@ -52,7 +53,7 @@ func tableProperties(tableDoc string) []verb.Property {
 				"leave their changes parked (the default), give a row a temporary value, or also delete and insert it."},
 		{Name: "several_clusters", Enum: []string{"true", "false"},
 			Doc: "Whether topics of this name in several Kafka clusters may write the table; false by default."},
-		{Name: "batch", Doc: "Most records in one transaction, from 1 to 100000; 10000 by default."},
+		{Name: "batch", Doc: "Most records that are written at once, from 1 to 100000; 10000 by default."},
 		{Name: "timeout", Doc: "The limit for one transaction, from 1s to 1h; 30s by default."},
 	}
 }

@@ -106,6 +106,13 @@ func runAcceptance(t *testing.T, create func(*testing.T) anyDatabase) {
 		"kept_race":       testKeepersRace,
 		"kept_edits":      testClauseIsAddedAndRemoved,
 		"late_child":      testDeleteWaitsForItsChild,
+		"joint_net":       testJointNetChanges,
+		"joint_swap":      testJointSwap,
+		"joint_parked":    testJointParking,
+		"joint_moved":     testJointMovedKey,
+		"joint_refused":   testJointRefusal,
+		"joint_fenced":    testJointBesideASingleWriter,
+		"joint_timeout":   testJointTimeout,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -37,6 +37,13 @@
 // A paused writer can hold the lock on its offset. Its session is ended after the timeout, by the
 // server or by the next writer.
 //
+// # Whole checkpoints
+//
+// Package deliver may give all partitions to one joint writer, in batches that end at a checkpoint
+// (joint.go). Its transaction locks and compares the rows of all partitions first, and moves them last.
+// It leaves out the values that a later record of the key replaces, if the query can write transient
+// rows and no constraint needs them (net.go).
+//
 // # Added partitions
 //
 // A key can move when its topic gains partitions, while older values of it are still unwritten in
@@ -96,5 +103,6 @@
 //
 // # Goroutines
 //
-// The package starts none. The writers of a Sink share its connections and its view of the table.
+// The joint writer converts its next batch in a goroutine of its own. The writers of a Sink share its
+// connections and its view of the table.
 package sqlsink

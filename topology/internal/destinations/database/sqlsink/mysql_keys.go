@@ -72,7 +72,8 @@ func (c *mySession) exactCollation() string {
 }
 
 // readKeys finds the ways in which the rows of different keys affect each other. It sets
-// t.grouping, t.conflicts and t.refersToItself. It fails if no unique index is on exactly the key.
+// t.grouping, t.conflicts, t.refersToItself and t.needsSteps. It fails if no unique index is on exactly
+// the key.
 func (c *mySession) readKeys(ctx context.Context, t *table) error {
 	if len(t.key) == 0 || len(t.key) < len(t.target.Key) { // table.check reports a missing column
 		return nil
@@ -91,6 +92,12 @@ func (c *mySession) readKeys(ctx context.Context, t *table) error {
 		return t.noKeyIndex()
 	}
 	t.refersToItself = slices.ContainsFunc(references, func(r []string) bool { return isTrue(r[0]) })
+	t.needsSteps = len(indexes) > 1
+	if !t.needsSteps && len(references) > 0 {
+		if t.needsSteps, err = hasAny(c.about(ctx, t, myReferencedQuery)); err != nil {
+			return err
+		}
+	}
 	// With further constraints or triggers, rows can depend on each other, so every change must be
 	// written, in order. Upserts may still share a statement, because the server runs all checks and
 	// triggers row by row.

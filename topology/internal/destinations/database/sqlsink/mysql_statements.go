@@ -15,9 +15,9 @@ import (
 
 const (
 	// myInsertRows and myDeleteRows limit the rows of a statement. A DELETE tests each row against each key.
-	myInsertRows, myDeleteRows = 512, 64
+	myInsertRows, myDeleteRows = 2048, 64
 	// myMaxParameters limits the memory of a prepared statement in the server. The protocol allows 65,535.
-	myMaxParameters = 8192
+	myMaxParameters = 16384
 	// myPacketBytes and myParameterBytes are upper bounds for the protocol's overhead in a request and
 	// in each parameter.
 	myPacketBytes, myParameterBytes = 64, 12

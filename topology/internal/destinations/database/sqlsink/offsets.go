@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 
 	"github.com/weirstream/weir/internal/remote/destination"
 	"github.com/weirstream/weir/internal/remote/destination/sqltable"
@@ -161,4 +162,44 @@ func (o offsets) move(ctx context.Context, from, to cursor, partitions int) erro
 		return moved(from.Position)
 	}
 	return nil
+}
+
+// verifyAll returns destination.ErrMoved unless each of the cursors is stored, by the comparison of move.
+// lock ends the query, which reads the cursors in the order of lockPartitions.
+func (o offsets) verifyAll(ctx context.Context, want []cursor, lock string) error {
+	rows, err := o.query(ctx, `SELECT "partition", next_offset, topic_id, partitions < 0 FROM `+o.name()+o.ofTable()+
+		` AND topic = $3 ORDER BY "partition"`+lock, o.topic)
+	if err != nil {
+		return err
+	}
+	byPartition := map[string][]string{}
+	for _, r := range rows {
+		byPartition[r[0]] = r
+	}
+	for _, c := range want {
+		r := byPartition[fmt.Sprint(c.Partition)]
+		if r == nil || r[1] != fmt.Sprint(c.Offset) || r[2] != fmt.Sprint(c.TopicID) || isTrue(r[3]) != c.parks {
+			return moved(c.Position)
+		}
+	}
+	return nil
+}
+
+// moveAll stores cursors without parked changes in one statement. The transaction must have locked and
+// verified their rows. partitions is the topic's count.
+func (o offsets) moveAll(ctx context.Context, to []cursor, partitions int) error {
+	var numbers []string
+	var next, epochs, ids strings.Builder
+	args := []any{o.topic, partitions}
+	for _, c := range to {
+		numbers = append(numbers, fmt.Sprint(c.Partition))
+		fmt.Fprintf(&next, " WHEN %d THEN %d", c.Partition, c.Offset)
+		fmt.Fprintf(&epochs, " WHEN %d THEN %d", c.Partition, c.LeaderEpoch)
+		args = append(args, c.TopicID)
+		fmt.Fprintf(&ids, " WHEN %d THEN $%d", c.Partition, len(args)+2)
+	}
+	_, err := o.query(ctx, fmt.Sprintf(`UPDATE %s SET partitions = $4, next_offset = CASE "partition"%s END, `+
+		`leader_epoch = CASE "partition"%s END, topic_id = CASE "partition"%s END%s AND topic = $3 AND "partition" IN (%s)`,
+		o.name(), &next, &epochs, &ids, o.ofTable(), strings.Join(numbers, ", ")), args...)
+	return err
 }

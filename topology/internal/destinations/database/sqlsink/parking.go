@@ -104,6 +104,8 @@ type round struct {
 	keys *parkedKeys
 	// mayReject is true if there is a table of rejects, and the description of the table is fresh.
 	mayReject bool
+	// grant is the result of offsets.grantForParking. Unless it is empty, the round parks nothing.
+	grant string
 	// taken counts the records of the batch that this round has written, skipped, parked or
 	// rejected.
 	taken    int
@@ -141,16 +143,11 @@ func (w *writer) writeRound(
 		return destination.Progress{}, err
 	}
 
-	deferred := r.keys.changes - w.parking.keys.changes
 	w.stored, w.after = next, nil
-	w.parking.keys, w.parking.stored = r.keys, r.keys.offsets()
-	if r.changed {
-		w.parking.changed = time.Now()
-	}
+	deferred := r.adoptParked()
 	if r.taken > 0 {
 		w.orphans.since = time.Time{}
 	}
-	w.sink.warnOfRejects(next.Position, r.rejected)
 
 	switch {
 	case r.taken > 0 || r.stopped == nil:
@@ -165,6 +162,19 @@ func (w *writer) writeRound(
 	}
 	cause := w.offsets(c, t).withSteps(r.stopped, w.stored, b.Records[0].Offset)
 	return destination.Progress{}, &destination.Error{Cause: cause, Refused: true}
+}
+
+// adoptParked gives the writer the parked changes of a committed round, and reports its rejects. It
+// returns the value for destination.Progress.Deferred.
+func (r *round) adoptParked() (deferred int) {
+	w := r.writer
+	deferred = r.keys.changes - w.parking.keys.changes
+	w.parking.keys, w.parking.stored = r.keys, r.keys.offsets()
+	if r.changed {
+		w.parking.changed = time.Now()
+	}
+	w.sink.warnOfRejects(w.stored.Position, r.rejected)
+	return deferred
 }
 
 // tableError is a failure on a single record for which the record is not to blame: the table is, or
@@ -194,7 +204,7 @@ func (r *round) run(ctx context.Context, b destination.Batch) (next cursor, err 
 		return next, err
 	}
 	if w.parking.isDue(len(b.Records)) {
-		if err := r.retry(ctx); err != nil {
+		if err := r.retry(ctx, roundTime(r.table)); err != nil {
 			return next, err
 		}
 	}
@@ -205,7 +215,15 @@ func (r *round) run(ctx context.Context, b destination.Batch) (next cursor, err 
 	} else if len(b.Records) > 0 {
 		next.Offset, next.taken = b.Records[0].Offset, b.Records[0].Offset
 	}
-	if next, err = w.storeCursor(ctx, stored, next, rows, r.keys.offsets()); err != nil {
+	return r.store(ctx, next, rows)
+}
+
+// store stores the rejects, and the cursor of a round that has taken all records before next. rows has
+// the parked changes that the round has found. store returns the new cursor.
+func (r *round) store(ctx context.Context, next cursor, rows parkedRows) (cursor, error) {
+	w := r.writer
+	next, err := w.storeCursor(ctx, w.offsets(r.conn, r.table), next, rows, r.keys.offsets())
+	if err != nil {
 		return next, err
 	}
 	r.conn.batch.reset()
@@ -221,6 +239,11 @@ func (w *writer) claimParked(ctx context.Context, stored offsets) (parkedRows, e
 	if err := w.claim(ctx, stored, w.stored); err != nil {
 		return nil, err
 	}
+	return w.checkParked(ctx, stored)
+}
+
+// checkParked is claimParked for a transaction that has locked the cursor.
+func (w *writer) checkParked(ctx context.Context, stored offsets) (parkedRows, error) {
 	rows, err := stored.loadParked(ctx, w.stored.Partition)
 	if err != nil {
 		return nil, err
@@ -254,8 +277,11 @@ func (r *round) take(ctx context.Context, b destination.Batch) error {
 		r.refuse(&b.Records[0], undecodable)
 		return nil
 	}
+	return r.takeUpTo(ctx, b.Records[:b.Whole(n)])
+}
 
-	records := b.Records[:b.Whole(n)]
+// takeUpTo is take for decodable records, of which the first r.taken are taken already.
+func (r *round) takeUpTo(ctx context.Context, records []record.Record) error {
 	for r.taken < len(records) && r.stopped == nil && (r.taken == 0 || !r.isLate()) {
 		rest := records[r.taken:]
 		n, refusal, err := r.step(ctx, r.table, rest, nil)
@@ -315,6 +341,11 @@ func (r *round) setAside(ctx context.Context, refused *record.Record, cause erro
 		return
 	}
 
+	if r.grant != "" {
+		r.refuseConflict(ctx, refused, withGrant(cause, r.grant))
+		return
+	}
+
 	row, _ := r.scratch.rowOf(r.table, refused.Key)
 	k := r.keys.of(row).followedBy(r.table, refused)
 	k.cause, k.tried = cause, time.Now()
@@ -364,9 +395,9 @@ func (r *round) reject(k parkedKey) {
 
 // retry tries the parked changes again, and rejects those that have expired. It gives up on a chain
 // of which each pass writes little, and leaves that to a search, which finds the right order.
-func (r *round) retry(ctx context.Context) error {
+func (r *round) retry(ctx context.Context, budget time.Duration) error {
 	p, began, before := &r.writer.parking, time.Now(), r.keys.changes
-	r.deadline = began.Add(roundTime(r.table))
+	r.deadline = began.Add(budget)
 	left, err := r.settleQuickly(ctx, r.keys.list(r.table))
 	if err != nil {
 		return err

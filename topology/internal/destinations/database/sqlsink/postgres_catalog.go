@@ -91,9 +91,9 @@ SELECT EXISTS (SELECT FROM pg_constraint JOIN tree ON confrelid = id),
 		OR EXISTS (SELECT FROM pg_rewrite JOIN tree ON ev_class = id),
 	EXISTS (SELECT FROM pg_constraint JOIN tree ON conrelid = id WHERE confrelid IN (TABLE tree))`
 
-// readDependencies sets t.grouping, t.hasTriggers and t.refersToItself. The indexes into the result
-// follow the select list of dependenciesQuery. See grouping for why triggers and constraints limit
-// the changes that may share a statement.
+// readDependencies sets t.grouping, t.hasTriggers, t.refersToItself and t.needsSteps. The indexes into
+// the result follow the select list of dependenciesQuery. See grouping for why triggers and constraints
+// limit the changes that may share a statement.
 func (t *table) readDependencies(ctx context.Context, c *pgSession) error {
 	rows, err := c.query(ctx, dependenciesQuery, t.name)
 	if err != nil {
@@ -107,6 +107,7 @@ func (t *table) readDependencies(ctx context.Context, c *pgSession) error {
 	t.hasTriggers = found[3] == "t"
 	actsAtStatementEnd := found[4] == "t"
 	t.refersToItself = found[5] == "t"
+	t.needsSteps = hasOtherUnique || isReferenced && references
 
 	switch {
 	// Foreign keys to this table are checked at the end of a statement. If changes share a

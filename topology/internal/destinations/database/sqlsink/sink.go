@@ -30,6 +30,8 @@ type Sink struct {
 	// tombstones mean.
 	topic      string
 	tombstones destination.Tombstones
+	// netChanges is destination.Env.NetChanges.
+	netChanges bool
 	// deliveries records in the checkpoint store which topics the job has begun to copy. That keeps a
 	// table that has lost its cursors from getting the records twice; see copied.go. It may be nil.
 	deliveries destination.Deliveries
@@ -65,7 +67,7 @@ func newSink(d *dialect, database string, target *sqltable.Spec, env destination
 	s := &Sink{
 		dialect: d, database: database, connect: connect,
 		target: target, logger: env.Logger, topic: env.Topic, tombstones: env.Tombstones,
-		deliveries: env.Deliveries, idle: make(chan *conn, maxConnections),
+		netChanges: env.NetChanges, deliveries: env.Deliveries, idle: make(chan *conn, maxConnections),
 		openLog: env.OpenLog, others: env.Others, searchAfter: searchAfter, lastingAfter: lastingAfter,
 	}
 	for range maxConnections {

@@ -31,6 +31,9 @@ type table struct {
 	rowSecurity, hasTriggers bool
 	refersToItself           bool
 	grouping                 grouping
+	// needsSteps is true if a constraint may accept the last value of a key only after an earlier one: a
+	// second unique index, or foreign keys that can form a cycle.
+	needsSteps bool
 	// mergesKeys is true if different Kafka keys can write one row.
 	mergesKeys bool
 	// looseColumn names a key column of a type, such as inet, for which the sink cannot tell which

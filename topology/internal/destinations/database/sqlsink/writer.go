@@ -33,9 +33,8 @@ type writer struct {
 	// The next Resume uses it as the end of the log, and clears it.
 	truncatedTo *int64
 	// limit is the most records in the next transaction.
-	limit int
-	// deadlocks counts the deadlocks since the last success.
-	deadlocks int
+	limit     int
+	deadlocks deadlocks
 	// partitions is the partition count of the topic.
 	partitions int
 	// after has the positions that other partitions must reach before the first write of this one.
@@ -64,14 +63,23 @@ const maxQuietDeadlocks = 10
 // flight.
 func (w *writer) Write(ctx, requests context.Context, b destination.Batch) (destination.Progress, error) {
 	done, err := w.searchAndWrite(ctx, requests, b)
+	return done, w.deadlocks.excuse(w.sink.dialect, err)
+}
+
+// deadlocks counts the deadlocks since the last success.
+type deadlocks int
+
+// excuse takes the result of a write, and turns a deadlock that is no failure yet into
+// destination.ErrWaiting.
+func (n *deadlocks) excuse(d *dialect, err error) error {
 	switch {
 	case err == nil:
-		w.deadlocks = 0
-	case w.sink.dialect.classify(err) == deadlocked && w.deadlocks < maxQuietDeadlocks:
-		w.deadlocks++
-		err = fmt.Errorf("%w: %w", destination.ErrWaiting, err)
+		*n = 0
+	case d.classify(err) == deadlocked && *n < maxQuietDeadlocks:
+		*n++
+		return fmt.Errorf("%w: %w", destination.ErrWaiting, err)
 	}
-	return done, err
+	return err
 }
 
 // searchAndWrite first searches for cycles of parked changes, if that is due; see search.go. It
@@ -188,7 +196,7 @@ func (w *writer) writeBatch(
 			if grant == "" {
 				return w.writeRound(ctx, c, t, b, began)
 			}
-			err = fmt.Errorf("%w; to let the sink park the change and go on, run: %s", err, grant)
+			err = withGrant(err, grant)
 		}
 		w.limit = max(1, rows.taken/2)
 		if rows.taken > 1 {
@@ -220,11 +228,20 @@ func (w *writer) refuse(
 	if err := w.offsets(c, t).verify(ctx, w.stored); err != nil {
 		return destination.Progress{}, err
 	}
-	if b.Records[0].Value != nil { // the advice about a missing parent does not fit a delete
+	return destination.Progress{}, w.blockedAt(w.offsets(c, t), &b.Records[0], cause)
+}
+
+// blockedAt returns the error of a partition that a refused record blocks.
+func (w *writer) blockedAt(stored offsets, refused *record.Record, cause error) error {
+	if refused.Value != nil { // the advice about a missing parent does not fit a delete
 		cause = w.sink.withRemedy(cause)
 	}
-	cause = w.offsets(c, t).withSteps(cause, w.stored, b.Records[0].Offset)
-	return destination.Progress{}, &destination.Error{Cause: cause, Refused: true}
+	return &destination.Error{Cause: stored.withSteps(cause, w.stored, refused.Offset), Refused: true}
+}
+
+// withGrant adds to a conflict the statement that lets the sink park the change.
+func withGrant(conflict error, grant string) error {
+	return fmt.Errorf("%w; to let the sink park the change and go on, run: %s", conflict, grant)
 }
 
 // withRemedy adds advice to cause if a foreign key has refused a row. The missing parent row may
