@@ -37,7 +37,7 @@ type applier struct {
 	// released counts the records that have left the queue. The item in a lane has the number of its
 	// record as its offset.
 	released int64
-	// sent counts the items that the lanes have got.
+	// sent counts the items without a key that the lanes have got.
 	sent int
 	// resultBytes is the size of the results in answers.
 	resultBytes int
@@ -72,7 +72,7 @@ func newApplier(ctx *verb.Context, s *settings, a *application) (_ verb.Async, e
 	return o, err
 }
 
-// take adds r to the queue, and its arguments to the next lane. A builtin, which is a function such
+// take adds r to the queue, and its arguments to a lane. A builtin, which is a function such
 // as UUID that the operator computes itself, needs no lane.
 //
 // Until r leaves the queue, the output watermark stays at the current one, so that r cannot become
@@ -89,10 +89,7 @@ func (o *applier) take(_ *record.Batch, r *record.Record) (keep bool, err error)
 		a.result = o.builtin.result(o.watermark)
 		o.resultBytes += len(a.result)
 	} else if arguments != nil {
-		a.awaited = o.all[o.sent%len(o.all)]
-		// The hold of the lane's item, 0, is never read. Advance uses the holds in o.queue.
-		a.awaited.backlog.add(&record.Record{Value: arguments, Offset: o.released + int64(len(o.answers))}, nil, 0)
-		o.sent++
+		a.awaited = o.send(r, arguments)
 	}
 
 	hold := o.watermark.Time
@@ -102,6 +99,26 @@ func (o *applier) take(_ *record.Batch, r *record.Record) (keep bool, err error)
 	o.queue.add(r, nil, hold)
 	o.answers = append(o.answers, a)
 	return false, nil
+}
+
+// send adds the call for r to a lane, and returns that. The calls of one key share a lane, and so keep
+// their order. Those without a key take the lanes in turn.
+func (o *applier) send(r *record.Record, arguments []byte) (l *lane) {
+	call := record.Record{Value: arguments, Offset: o.released + int64(len(o.answers))}
+	if r.Key == nil {
+		l = o.all[o.sent%len(o.all)]
+		o.sent++
+	} else {
+		r.Group = o.ctx.Group(r)
+		l = o.laneFor(r)
+	}
+	if o.routes != nil { // a key keeps its lane until its last item has left
+		call.Key = r.Key
+		o.routes.add(r.Key, l)
+	}
+	// The hold of the lane's item, 0, is never read. Advance uses the holds in o.queue.
+	l.backlog.add(&call, nil, 0)
+	return l
 }
 
 // newRow returns a copy of r whose value is the row to which the function applies. Over a table,
