@@ -78,6 +78,14 @@ func (s *script) nullFilters() []string {
 	return s.pipeline.NullFilters
 }
 
+// keyOrder returns what the script declares about the order of its records. s may be nil.
+func (s *script) keyOrder() (keyColumns map[string][]string, acceptsArrival bool) {
+	if s == nil {
+		return nil, false
+	}
+	return s.pipeline.KeyColumns(), s.pipeline.AcceptsArrival()
+}
+
 // ScriptTable returns the SQL table that a source reads, or nil without a script.
 func (c *Config) ScriptTable(source string) *tabledef.Table {
 	if c.doc == nil || c.doc.script == nil {

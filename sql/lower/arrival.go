@@ -24,6 +24,9 @@ type arrivalUse struct {
 	input   *relation.Relation
 	// key computes, from a record of input, the key within which the order matters.
 	key *expr.Expr
+	// comparesPositions is true if the order of a partition decides, whichever steps lie between; see
+	// positions.go.
+	comparesPositions bool
 }
 
 // orderedAggregates has the subject for each function that follows the order of its input.
@@ -39,18 +42,18 @@ func arrivalUseOf(r *relation.Relation) *arrivalUse {
 
 	switch {
 	case r.Rank != nil && r.Rank.OnArrival:
-		return &arrivalUse{r.Pos, byProcTime, r.Rank.Input, r.Rank.Key}
+		return &arrivalUse{r.Pos, byProcTime, r.Rank.Input, r.Rank.Key, r.Rank.Kind != relation.First}
 	case r.Over != nil && r.Over.OnArrival:
-		return &arrivalUse{r.Pos, byProcTime, r.Over.Input, r.Over.Key}
+		return &arrivalUse{r.Pos, byProcTime, r.Over.Input, r.Over.Key, false}
 	case r.Recognize != nil && r.Recognize.OnArrival:
-		return &arrivalUse{r.Pos, byProcTime, r.Recognize.Input, r.Recognize.Key}
+		return &arrivalUse{r.Pos, byProcTime, r.Recognize.Input, r.Recognize.Key, false}
 	case r.Query == nil || r.Query.Group == nil || r.Query.Group.Window != nil:
 		return nil
 	}
 
 	for _, a := range r.Query.Group.Aggregates {
 		if subject := orderedAggregates[a.Function]; subject != "" {
-			return &arrivalUse{a.Pos, subject, r.Query.Input, r.Query.Group.Key}
+			return &arrivalUse{a.Pos, subject, r.Query.Input, r.Query.Group.Key, !collectsInOrder(r.Query.Group)}
 		}
 	}
 	return nil
@@ -66,7 +69,7 @@ func arrivalUseOfOutput(out *relation.Output) *arrivalUse {
 		return nil
 	}
 
-	use := &arrivalUse{r.Pos, "the row that " + t.Name + " keeps for a key", r.Query.Input, out.Key}
+	use := &arrivalUse{r.Pos, "the row that " + t.Name + " keeps for a key", r.Query.Input, out.Key, !out.KeepsRows}
 	if path := use.keyPath(); path.partitioned && path.direct && path.origin.Table == nil {
 		return nil
 	}
@@ -234,14 +237,17 @@ func (l *lowering) warnOfArrival(u *arrivalUse) {
 		return
 	}
 
-	if l.warnOfRegrouping(u, "SET 'weir.order' to 'time' to sort the records") {
+	if u.isOrderedByPositions() {
+		return
+	}
+	if !u.comparesPositions && l.warnOfRegrouping(u, "SET 'weir.order' to 'time' to sort the records") {
 		return
 	}
 	for _, route := range u.routes() {
 		// Look for a lookup that reorders the records only because the table declares no key. With
 		// a declared key, key_order.go keeps the order. If a step on the route distributes the
 		// records by another key (route.regrouping), a declaration would not help.
-		if route.declared || route.scattering == nil || route.regrouping != nil {
+		if u.comparesPositions || route.declared || route.scattering == nil || route.regrouping != nil {
 			continue
 		}
 		l.report.Warnf(u.pos, "%s depends on the order of arrival, and the lookup in %s reorders even one partition; "+

@@ -211,6 +211,7 @@ func (l *lowering) output(out *relation.Output) {
 		l.served = append(l.served, &servedOutput{Output: out, sink: sink})
 	}
 	l.sinkOptions(sink, out)
+	l.keepPositions(sink, out)
 	writeNotNull(sink, out)
 	writeMetadata(sink, out)
 	allowTopics(sink, t.Choice)

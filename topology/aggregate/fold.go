@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
 	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/internal/runtime/netchange"
+	"github.com/weirstream/weir/topology/internal/runtime/position"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
@@ -51,6 +52,8 @@ type fold struct {
 	// held has the results that are put off because only the last one of each key is needed. It is
 	// nil if each result is emitted; see merging.go.
 	held *netchange.Batch
+	// position is that of the current record. It is set only with ctx.Positions.
+	position position.Position
 	// emitting is the key group whose rows a barrier emits next.
 	emitting record.KeyGroup
 	// scratch is memory that is reused: for the key of a distinct value, for an entry whose size
@@ -79,6 +82,9 @@ func newFold(
 	}
 
 	f.accumulators.RunIn(ctx)
+	if ctx.Positions != nil {
+		f.accumulators.ComparePositions(&f.position)
+	}
 	formulas.Follow(ctx.Frame)
 	f.arguments = accumulate.NewArguments(columns, ctx.Frame, ctx.Notices)
 	f.rows = newRowMaker(ctx.Output, f.accumulators, len(columns), formulas)
@@ -247,6 +253,9 @@ func (f *fold) accumulate(group record.KeyGroup, r *record.Record, entry []byte)
 		return cmp.Or(f.store(group, r.Key, acc), err)
 	}
 
+	if f.ctx.Positions != nil {
+		f.position = f.ctx.Positions.Of(r)
+	}
 	if acc, err = f.accumulators.Add(acc, f.args, nil); err != nil {
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/runtime/pace"
 	"github.com/weirstream/weir/topology/internal/runtime/pairing"
+	"github.com/weirstream/weir/topology/internal/runtime/position"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
 )
@@ -111,6 +112,9 @@ type Context struct {
 	Timed, Stamps bool
 	// Presorted tells a built-in verb that its records arrive by due time, key and origin.
 	Presorted bool
+	// Positions, if not nil, tells a built-in verb that the records of a key can overtake each other,
+	// so that it must compare their positions to find the first or the last one.
+	Positions *position.Reader
 	// Immediate tells a built-in verb to handle its records on arrival, even if they have event time.
 	Immediate bool
 	// Pace tells a built-in verb how it keeps the order of time for a TTL. A backlog is read out of

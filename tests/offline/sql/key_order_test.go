@@ -152,13 +152,13 @@ func TestARunningLookupChangesItsFormOnRequest(t *testing.T) {
 }
 
 func TestALookupIsCopiedOnlyWhereThatKeepsAnOrder(t *testing.T) {
-	upsert := parcelScript(parcelLookups[0], parcelStatements[1])
+	firstRows := parcelScript(parcelLookups[0], parcelStatements[3])
 	for script, warning := range map[string]string{
 		parcelScript("JOIN DEPOTS d ON d.id = s.id", parcelStatements[1]):                              "",
 		parcelScript(parcelLookups[0], "counted SELECT id, MAX(step), MIN(hub) FROM rich GROUP BY id"): "",
 
-		strings.Replace(upsert, ", 'key.format' = 'json', 'key.fields' = 'id'", "", 1): "the lookup in d reorders",
-		rulesOff + upsert: "this lookup can reorder",
+		strings.Replace(firstRows, ", 'key.format' = 'json', 'key.fields' = 'id'", "", 1): "the lookup in d reorders",
+		rulesOff + firstRows: "this lookup can reorder",
 	} {
 		c, err := config.ParseWith("job.sql", []byte(script), nil)
 		must(t, err)
@@ -206,7 +206,7 @@ func TestALookupKeepsTheOrderOfEachBranchOfAUnion(t *testing.T) {
 			wantScansInOrder(j, script, 4)
 		}
 	}
-	for _, script := range aroundLookup(halves, parcelStatements[1]) {
+	for _, script := range aroundLookup(halves, parcelStatements[3]) {
 		undeclared := strings.Replace(script, ", 'key.format' = 'json', 'key.fields' = 'id'", "", 1)
 		wantWarning(t, undeclared, "the lookup in d reorders")
 	}
@@ -215,9 +215,10 @@ func TestALookupKeepsTheOrderOfEachBranchOfAUnion(t *testing.T) {
 func TestADeduplicationByAnotherKeyWarnsBesideALookup(t *testing.T) {
 	const firstRows = "SELECT * FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY id, step ORDER BY PROCTIME()) n " +
 		"FROM INPUT) WHERE n = 1"
-	for _, sink := range []string{"appended", "counted"} {
+	const warning = "the lookup in d cannot keep the order of the key of scans"
+	for sink, want := range map[string]string{"appended": warning, "counted": "[]"} { // an upsert compares positions
 		for _, script := range aroundLookup(firstRows, sink+" SELECT id, step, hub FROM rich") {
-			wantWarning(t, script, "the lookup in d cannot keep the order of the key of scans")
+			wantWarning(t, script, want)
 			wantWarning(t, acceptsArrival+script, "[]")
 		}
 	}

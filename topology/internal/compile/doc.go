@@ -12,6 +12,7 @@
 //	shortcut   offers cheaper ways to store state; an operator can adopt one only while its
 //	           state is empty
 //	netting    chooses the sinks that write only the last change of a key in each checkpoint
+//	reorder    finds the steps whose records can overtake each other, and must be compared
 //	lower      lays the graph out over subtasks, as the plan of package physical
 //	blueprint  describes the graph for checkpoints, with the expression trees of package steps
 //	migrate    compares a stored blueprint with the new one; package released converts old ones

@@ -49,7 +49,7 @@ func Short(sum string) string { return digest.Of([]byte(sum))[:length] }
 // counts. It covers the guarantee and the ledger, because successive coordinators must agree on
 // which checkpoint is committed.
 func Digest(s *settings.Settings) (string, error) {
-	return digestWith(s, withNullChecks(withNettedSinks(withProvisionalSinks(plans.Digest))))
+	return digestWith(s, withPositions(withNullChecks(withNettedSinks(withProvisionalSinks(plans.Digest)))))
 }
 
 // withProvisionalSinks adds to a digest the database sinks that send every deletion twice: as a

@@ -140,6 +140,7 @@ func (dep *Deployment) makePlan() (err error) {
 	// rows that are newer than the restored state.
 	dep.plan.OutputsAhead = d.Savepoint != "" || !dep.env.Settings.ExactlyOnce()
 	limitMerging(dep.plan, &d, dep.env.Settings)
+	dep.noteRewinds()
 	// The backfill is the coordinator's list of stored rows to recompute from. If it does not fit
 	// this plan, the two instances have different pipelines.
 	if err := dep.plan.SetBackfill(d.Backfill); err != nil {

@@ -41,6 +41,7 @@ const (
 	RoleNumber     Role = "number"     // numbers the results of each record
 	RoleSequence   Role = "sequence"   // keeps the results of each key in order
 	RoleBatch      Role = "batch"      // passes an aggregate's merged rows on; earlier releases merged them here
+	RolePositions  Role = "positions"  // drops the records that later ones of their key have overtaken
 	RoleRows       Role = "rows"       // stores the rows of a table
 	RoleNet        Role = "net"        // holds the last change of each key for a sink
 	RoleChanges    Role = "changes"    // turns the changes of a table into rows and tombstones

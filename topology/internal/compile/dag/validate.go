@@ -7,6 +7,7 @@ import (
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/runtime/pace"
 	"github.com/weirstream/weir/topology/internal/runtime/pairing"
+	"github.com/weirstream/weir/topology/internal/runtime/position"
 	"github.com/weirstream/weir/topology/internal/runtime/star"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
@@ -119,6 +120,8 @@ type StepSetup struct {
 	Immediate  bool
 	Stamps     bool
 	NetColumns []string
+	// Positions is set if the verb must compare the positions of its records; see package reorder.
+	Positions *position.Reader
 	// PrunedOutput marks the result columns that nothing reads, and that may therefore stay null.
 	// It may be nil.
 	PrunedOutput *row.Schema

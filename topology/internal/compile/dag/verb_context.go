@@ -100,6 +100,7 @@ func (ctx *OperatorContext) verbContext(kind string, specs []verb.TableSpec, f *
 		Immediate: ctx.setup.Immediate, NetColumns: ctx.setup.NetColumns, Pace: paced, Replays: ctx.Replays,
 		Validator: func() *step.Validator { return ctx.setup.validator(f) },
 		Program:   ctx.setup.program,
+		Positions: ctx.setup.Positions,
 		Group:     func(r *record.Record) record.KeyGroup { return EnsureGroup(r, ctx.Groups) },
 		Table:     func(name string) (verb.Table, error) { return ctx.openTable(kind, specs, name) },
 	}
@@ -236,6 +237,11 @@ func EnsureGroup(r *record.Record, groups int) record.KeyGroup {
 		}
 	}
 	return r.Group
+}
+
+// StepContext returns the context for a step that belongs to no verb, and has the given tables.
+func (ctx *OperatorContext) StepContext(name string, tables []verb.TableSpec) *verb.Context {
+	return ctx.verbContext(name, tables, nil)
 }
 
 // CombinerContext returns the context for building the combiner of o, the step that pre-aggregates

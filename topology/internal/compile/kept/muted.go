@@ -77,10 +77,11 @@ func (r *router) of(t physical.Target) reach {
 
 // ofStep returns the kinds of outputs downstream of a step. State that the replay must rebuild
 // counts as otherOutput, even if all its readers are kept, as with the sorted copy of a shared
-// table. The step for net changes is exempt, because it is empty at each checkpoint.
+// table. The step for net changes is exempt, because it is empty at each checkpoint. So is that
+// for positions, which matter only for records that are still in the job.
 func (r *router) ofStep(s *physical.Step) reach {
 	outputs := r.ofAll(s.Out)
-	if s.Keyed && s.Role != dag.RoleNet && !r.Keeps(s.Name) {
+	if s.Keyed && s.Role != dag.RoleNet && s.Role != dag.RolePositions && !r.Keeps(s.Name) {
 		outputs |= otherOutput
 	}
 	return outputs

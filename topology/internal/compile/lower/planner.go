@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/netting"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
+	"github.com/weirstream/weir/topology/internal/compile/reorder"
 	"github.com/weirstream/weir/topology/internal/runtime/change"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -70,6 +71,7 @@ func (p *planner) layOut() {
 	// A basic plan must keep the steps of its release, which had no netting.
 	if p.full {
 		p.netted = netting.Decide(p.graph)
+		p.reordered = reorder.Decide(p.graph)
 		p.mergeable = p.netted.Mergeable(p.graph, p.plan.Shortcuts())
 		p.batched = p.netted.Batched(p.graph, p.plan.Shortcuts())
 		p.keepFormer = netting.KeepFormerRows(p.graph, p.plan.Shortcuts())
@@ -178,6 +180,8 @@ type planner struct {
 	copies dag.Copies
 	// carryUnions has the streams that lead to a sink which copies an Avro union.
 	carryUnions map[string]bool
+	// reordered tells which steps compare the positions of records; see positions.go.
+	reordered reorder.Plan
 	// full is false for a basic plan; see topology.NewBasicPlan.
 	full bool
 	// These are the decisions of package netting. netted has the sinks that write net changes.
@@ -377,6 +381,7 @@ func (p *planner) verbStep(o *dag.OperatorNode, v dag.Validation) physical.Step 
 		Name: o.Name, Role: dag.RoleVerb, Does: o.Does, Keyed: o.Keyed,
 		New: withStamps(p.setUp(p.marked(o.Name, o.New), v, &o.In), o.NeedsStamps()),
 	}
+	st.New = p.withPositions(o, st.New)
 	if o.Keyed {
 		st.Takes = " by " + dag.KeyPhrase(o.KeyedBy, o.KeyMeans)
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
+	"github.com/weirstream/weir/topology/internal/compile/reorder"
 	"github.com/weirstream/weir/topology/internal/connect/encode"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
@@ -34,7 +35,7 @@ func (p *planner) sink(k *dag.SinkNode) {
 	}
 	for i, from := range k.From {
 		name, in := inputName(k, from), k.Inputs[i]
-		s := p.sinkStream(k, from, in.Key)
+		s := p.dropOvertaken(reorder.SinkStep(k, from), p.sinkStream(k, from, in.Key))
 		if in.Attributes != nil {
 			s = p.attributes(name, in.Attributes, s)
 		}

@@ -7,6 +7,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
+	"github.com/weirstream/weir/topology/internal/compile/reorder"
 	"github.com/weirstream/weir/topology/internal/runtime/change"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
@@ -105,6 +106,7 @@ func (p *planner) results(o *dag.OperatorNode, s *stream) *stream {
 		}
 		s = p.append(s, st)
 	}
+	s = p.dropOvertaken(reorder.TableStep(o), p.indexRows(o, s))
 	if sequence := o.NeededSequence(); sequence != nil {
 		// The stage is needed only if a later step sorts its results, so those always need stamps.
 		s = p.stage(o.Name, sequence, s, dag.ValidateNone, true)

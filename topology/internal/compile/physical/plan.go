@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/written"
 	"github.com/weirstream/weir/topology/internal/connect/filetable"
+	"github.com/weirstream/weir/topology/internal/runtime/position"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -56,6 +57,8 @@ type Plan struct {
 	// change names no input record, so the job then repeats the attempt with Unmerged to find that
 	// record. The job sets it before it builds the steps.
 	Unmerged bool
+	// Rewinds tells whether offsets may have gone back. The job sets it before it builds the steps.
+	Rewinds position.Rewinds
 	// Files has the table of each source with a file. The job sets it before it builds the steps.
 	Files map[string]*filetable.Table
 

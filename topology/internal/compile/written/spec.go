@@ -48,6 +48,10 @@ type Spec struct {
 	Upserts []string
 	// NullFilters names the filters with which that script enforces NOT NULL. They count what they drop.
 	NullFilters []string
+	// KeyColumns has, by source, the expressions of the columns that the script declares as its Kafka
+	// key. AcceptsArrival is true with 'weir.order' = 'arrival'. Both only save work; see package reorder.
+	KeyColumns     map[string][]string
+	AcceptsArrival bool
 	// Variables has the environment variables in each expression, by its path, for messages. The empty
 	// path has those of the script.
 	Variables map[string]envref.Variables

@@ -18,7 +18,9 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
+	"time"
 
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/topology/internal/connect/csvtext"
@@ -86,6 +88,12 @@ func Properties() []verb.Property {
 				"the last change if an earlier one could show a part of an update.",
 		},
 		{
+			Name: "keep_positions",
+			Doc: "Declares that a record replaces the row of its key. If steps with another key let the records of a " +
+				"partition overtake each other, the sink remembers the position of each key for this long, and drops " +
+				"earlier records. 0s turns that off. Upserts to a database default to the TTL of those steps, or 1d.",
+		},
+		{
 			Name: "excess_digits", Enum: []string{"refuse", "cut"},
 			Doc: "What happens to a timestamp whose micro- or nanoseconds a schema or a column cannot keep. " +
 				"With cut, a derived Avro schema also keeps the units of its subject. The default is refuse, and cut for SQL. " +
@@ -104,6 +112,8 @@ type Sink struct {
 	OmitsKey bool
 	// NetChanges is true with emit: on_checkpoint, and EveryUpdate with emit: every_update.
 	NetChanges, EveryUpdate bool
+	// KeepPositions is nil without keep_positions.
+	KeepPositions *time.Duration
 	// CutsTimes is true with excess_digits: cut, and RefusesTimes if refuse is written out.
 	CutsTimes, RefusesTimes bool
 
@@ -149,6 +159,7 @@ func Compile(r *schemas.Resolver, topic, format string, given verb.Arg) *Sink {
 		r.Errorf(get("emit"), "on_checkpoint is for a topic in which a record replaces the previous one with its key; "+
 			"remove it, or do without omit_key and partitioner: round_robin")
 	}
+	s.KeepPositions = s.compilePositions(r, get("keep_positions"))
 	if s.KeyFormat == "raw" || s.KeyFormat == "string" {
 		s.KeyFormat = ""
 	}
@@ -165,6 +176,22 @@ func Compile(r *schemas.Resolver, topic, format string, given verb.Arg) *Sink {
 	unencrypted := r.Enum(get("ignore_encryption"), Properties()) == "true"
 	s.value.options.IgnoresEncryption, s.key.options.IgnoresEncryption = unencrypted, unencrypted
 	return s
+}
+
+// compilePositions checks the option keep_positions.
+func (s *Sink) compilePositions(r *schemas.Resolver, a verb.Arg) *time.Duration {
+	if a.Text == "" {
+		return nil
+	}
+	period, err := duration.Parse(a.Text)
+	switch {
+	case err != nil || period != 0 && period < time.Millisecond:
+		r.Errorf(a, "%q is not a duration, expected one such as 24h or 7d, or 0s", a.Text)
+	case period > 0 && (s.OmitsKey || s.Partitioner == roundRobin):
+		r.Errorf(a, "is for a topic in which a record replaces the previous one with its key; "+
+			"remove it, or do without omit_key and partitioner: round_robin")
+	}
+	return &period
 }
 
 // ValueSchema returns the format of the values if it has schemas, and "" otherwise.

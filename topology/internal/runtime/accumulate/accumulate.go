@@ -84,6 +84,8 @@ type Accumulators struct {
 	// lengths has the offset in the accumulator of each tail's length. left is the memory for the
 	// result of addInPlace.
 	lengths, left []int
+	// positioned is true after ComparePositions.
+	positioned bool
 	// onlyCounts is true if every field is a count. Add and Merge then need no cells.
 	onlyCounts bool
 	// cells and others are the parts of the accumulators of the current call.

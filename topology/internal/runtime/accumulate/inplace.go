@@ -61,7 +61,7 @@ func (a *Accumulators) addInPlace(acc []byte, first int, values []row.Value, ord
 			putInt(slot[1:], min(v.Int(), readInt(slot[1:])))
 		case isInt && f.kind == Max && row.Kind(slot[0]) == row.IsInt:
 			putInt(slot[1:], max(v.Int(), readInt(slot[1:])))
-		case !ordered && f.kind.Ordered() && f.pickInPlace(acc, v):
+		case !ordered && f.kind.Ordered() && !a.positioned && f.pickInPlace(acc, v):
 		case a.addFractionInPlace(acc, f, v, weight):
 		default:
 			left = append(left, first+i)

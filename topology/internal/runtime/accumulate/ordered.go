@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/internal/base/headroom"
 	"github.com/weirstream/weir/internal/base/sized"
+	"github.com/weirstream/weir/topology/internal/runtime/position"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -18,9 +19,15 @@ type edge struct {
 	last  bool
 	buf   []byte
 	fixed [row.FixedSize]byte
+	// current is nil unless records can overtake each other; see overtaking.go. marks is scratch memory.
+	current *position.Position
+	marks   []byte
 }
 
 func (f *edge) add(c *cell, v row.Value, order []byte, _ int64) error {
+	if f.current != nil {
+		return f.addAtPosition(c, v)
+	}
 	v.PutFixed(f.fixed[:])
 	return f.offer(c, f.fixed[:], order, v.Text())
 }

@@ -110,13 +110,13 @@ func OpenHorizon(ctx *verb.Context, name string, ttl TTL, cleared []verb.Table) 
 	return h, nil
 }
 
-// since returns the current threshold of a key group.
-func (h *Horizon) since(group record.KeyGroup) int64 {
+// Since returns the current threshold of a key group.
+func (h *Horizon) Since(group record.KeyGroup) int64 {
 	return max(h.marks[group].Since, h.reached.Since)
 }
 
 // Removed reports whether an entry counts as absent.
-func (h *Horizon) Removed(group record.KeyGroup, u Use) bool { return u.Kept < h.since(group) }
+func (h *Horizon) Removed(group record.KeyGroup, u Use) bool { return u.Kept < h.Since(group) }
 
 // Expired reports whether a record must start its key from empty state. u is the stored Use of the
 // key, and at is the time of the record. The key has expired if it is below the threshold, or if

@@ -48,7 +48,7 @@ func readTime(b []byte) int64 { return int64(binary.BigEndian.Uint64(b)) }
 // for its removal starts no earlier than the estimated watermark. Kept is also never below the
 // threshold of the key group, or the new entry would count as removed at once.
 func (h *Horizon) FirstUse(c *keyed.Call, at int64) Use {
-	u := Use{Kept: max(at, h.since(c.Group)), Last: at}
+	u := Use{Kept: max(at, h.Since(c.Group)), Last: at}
 	if !h.ttl.Timed {
 		u.Kept = max(u.Kept, c.Estimate())
 	}

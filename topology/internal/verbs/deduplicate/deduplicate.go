@@ -210,6 +210,7 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 	}
 	h.watchKey(r)
 	next := h.passageOf(c)
+	next.mark = h.markOf(r)
 	last, found, err := h.passed(c)
 	if err != nil {
 		return err
@@ -232,14 +233,14 @@ func (h *handler) furtherRecord(c *keyed.Call, r *record.Record, last, next pass
 		if distance(last.at, r.Timestamp) >= h.within {
 			h.watchDelay(notice.DelayedDropped, r, max(c.Time, last.at))
 		}
-		return nil
+		return h.correct(c, r, last, next)
 	}
 	// A record that is out of order may lie a whole period before the one that passed last. It is
 	// then no duplicate of that one, but may repeat an earlier record.
 	precedes := h.ctx.Timed && last.at-c.Time >= h.within
 	if !precedes && c.Time-last.at < h.within {
 		h.watchDelay(notice.DelayedDropped, r, max(c.Time, last.at))
-		return nil
+		return h.correct(c, r, last, next)
 	}
 
 	if repeats, err := h.repeatsEarlier(c, last, next); err != nil {

@@ -14,7 +14,8 @@ import (
 
 // passage has the times of a record. Its stored form is the field at, as record.AppendTime writes
 // it. The field arrival follows unless it is zero, which means that its times agree with at. Then
-// newest follows as a uvarint if it is set. Old releases (plan version 1) stored only at.
+// newest follows as a uvarint if it is set. A mark follows both, even if they are zero. Plan version 1
+// has only at.
 type passage struct {
 	// at is the time by which the operator has judged the record: its due time, or its Kafka
 	// timestamp in a stream without event time. arrival tells when it reached Kafka.
@@ -23,12 +24,14 @@ type passage struct {
 	// newest is the greatest Kafka timestamp of the key's other passages, if that is later than the
 	// one of this passage. Otherwise it is 0.
 	newest int64
+	// mark is the position of the record. It is empty unless the operator corrects; see correct.go.
+	mark string
 }
 
 func (p passage) append(dst []byte) []byte {
 	dst = record.AppendTime(dst, p.at)
-	if p.newest > 0 {
-		return binary.AppendUvarint(p.arrival.Append(dst), uint64(p.newest))
+	if p.newest > 0 || p.mark != "" {
+		return append(binary.AppendUvarint(p.arrival.Append(dst), uint64(p.newest)), p.mark...)
 	}
 	if p.arrival.Differs() {
 		return p.arrival.Append(dst)
@@ -48,10 +51,10 @@ func readPassage(stored []byte) (passage, error) {
 
 	arrival, rest, ok := keyed.CutArrival(stored[timeSize:])
 	newest, size := binary.Uvarint(rest)
-	if !ok || size != len(rest) {
+	if !ok || size <= 0 && len(rest) > 0 {
 		return passage{}, errCorrupt
 	}
-	return passage{at: at, arrival: arrival, newest: int64(newest)}, nil
+	return passage{at: at, arrival: arrival, newest: int64(newest), mark: string(rest[size:])}, nil
 }
 
 func (p passage) kafkaTime() int64 { return cmp.Or(p.arrival.Timestamp, p.at) }

@@ -124,6 +124,9 @@ func (h *keeper) offer(c *keyed.Call, r *record.Record) error {
 	if err != nil || l.count-beaten >= h.n {
 		return err
 	}
+	if h.isOvertaken(l, r) {
+		return h.Finish(c) // the open list refers to the key of r
+	}
 
 	row := h.open.addRow(&h.offered, r)
 	size := h.addUpdates(l, r, row, l.count-beaten+1)
@@ -136,6 +139,22 @@ func (h *keeper) offer(c *keyed.Call, r *record.Record) error {
 		return nil
 	}
 	return h.Finish(c)
+}
+
+// isOvertaken reports whether a later record of r's partition has already replaced the row of the key.
+// Otherwise it gives the offered row the marks of the key. A row of top.latest needs no origin, so it
+// stores the marks in that place. countBeaten must have decoded the row of l.
+func (h *keeper) isOvertaken(l *openList, r *record.Record) (overtaken bool) {
+	if h.ctx.Positions == nil {
+		return false
+	}
+
+	var marks []byte
+	if l.count > 0 {
+		marks = h.open.rows[l.rowAt(1)].origin
+	}
+	h.offered.origin, overtaken = h.ctx.Positions.Of(r).Advance(h.offered.origin[:0], marks)
+	return overtaken
 }
 
 // openList returns the list of the key. It returns nil for a stored list that refuses the offered row.
