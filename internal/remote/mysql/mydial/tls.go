@@ -1,11 +1,11 @@
 package mydial
 
 import (
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"os"
 
 	"github.com/weirstream/weir/internal/remote/mysql"
 	"github.com/weirstream/weir/internal/remote/secret"
@@ -21,7 +21,7 @@ func tlsConfig(s *mysql.Settings) (*tls.Config, error) {
 	config := &tls.Config{InsecureSkipVerify: s.TLS != mysql.VerifyIdentity}
 
 	if s.CAFile != "" {
-		text, err := os.ReadFile(s.CAFile)
+		text, err := secret.ReadOnce(s.CAFile)
 		if err != nil {
 			return nil, fmt.Errorf("sslrootcert cannot be read: %w", err)
 		}
@@ -31,9 +31,11 @@ func tlsConfig(s *mysql.Settings) (*tls.Config, error) {
 		}
 	}
 	if s.CertFile != "" {
-		pair, err := tls.LoadX509KeyPair(s.CertFile, s.KeyFile)
+		chain, chainErr := secret.ReadOnce(s.CertFile)
+		key, keyErr := secret.ReadOnce(s.KeyFile)
+		pair, err := tls.X509KeyPair(chain, key)
 		if err != nil {
-			return nil, fmt.Errorf("sslcert and sslkey must be unencrypted files in PEM: %w", secret.HidePath(err))
+			return nil, fmt.Errorf("sslcert and sslkey must be unencrypted files in PEM: %w", cmp.Or(chainErr, keyErr, err))
 		}
 		config.Certificates = []tls.Certificate{pair}
 	}

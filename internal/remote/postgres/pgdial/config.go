@@ -78,7 +78,7 @@ func certificatesWithDERKey(url postgres.URL) ([]tls.Certificate, error) {
 	}
 
 	chainFile := url.Parameter("sslcert")
-	chain, err := os.ReadFile(chainFile)
+	chain, err := secret.ReadOnce(chainFile)
 	if err != nil && chainFile != "" {
 		return nil, unreadable(err)
 	}
