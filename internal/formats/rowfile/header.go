@@ -165,8 +165,8 @@ func (h *candidate) betterThan(other *candidate, wanted []string) bool {
 	case len(h.cells) != len(other.cells):
 		return len(h.cells) > len(other.cells)
 	}
-	// In "Name;Price, EUR" the comma is part of a name.
-	return len(wanted) == 0 && len(h.cells) > 1 && other.separator == ','
+	// In "Name;Price, EUR" the comma is part of a name. A tab wins over a semicolon too, and a | never wins.
+	return len(wanted) == 0 && len(h.cells) > 1 && h.separator != '|'
 }
 
 // belowTitle returns the header of a file whose columns are not known, and whose first row has a single
