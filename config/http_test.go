@@ -27,7 +27,7 @@ func TestHTTPSecuritySettings(t *testing.T) {
 		{"token_file: " + file("\n"), "http.token: must have 16 to 1024 characters"},
 		{"token_file: " + file("\ufeff"+token), ""},
 		{"token_file: " + file("\xff\xfe"+strings.Join(strings.Split(token+"\r\n", ""), "\x00")+"\x00"), ""},
-		{"token_file: " + file("\xff\xfea\x00b"), "has a damaged character"},
+		{"token_file: " + file("a\x00b\x00"), "UTF-16 without a byte order mark"},
 		{"token_file: " + file(token+"\n"+token), "one line"},
 		{"tls: {key: " + file("") + "}", "http.tls.cert: is missing"},
 		{"tls: {server_name: weir}", "http.tls.cert: is missing"},

@@ -22,7 +22,6 @@ var checks = []check{
 	{run: (*Upgrade).checkExpired},
 	{run: (*Upgrade).checkLogins, ofRelease: true},
 	{run: (*Upgrade).checkDroppedDeletes, ofRelease: true, beforeRoll: true},
-	{run: (*Upgrade).checkTableFiles, beforeRoll: true},
 	{run: (*Upgrade).warnOfKeyDigits, ofRelease: true, beforeRoll: true},
 	{run: (*Upgrade).checkTimeUnits, ofRelease: true, beforeRoll: true},
 	{run: (*Upgrade).checkNulls, ofRelease: true, beforeRoll: true},

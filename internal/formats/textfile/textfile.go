@@ -4,8 +4,8 @@ package textfile
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"strings"
@@ -45,44 +45,20 @@ func Decode(data []byte) ([]byte, error) {
 	return bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n")), nil
 }
 
-// ToUTF8 removes a byte order mark, and converts the text if that is the mark of UTF-16. All other
-// bytes stay as they are, even if they are not valid UTF-8. Its errors do not quote the text.
+// ToUTF8 removes a byte order mark, and converts the text if that is the mark of UTF-16, in which a
+// damaged character becomes U+FFFD. All other bytes stay as they are, even if they are not valid UTF-8.
 func ToUTF8(data []byte) ([]byte, error) {
-	text, _, err := transform.Bytes(newDecoder(), data)
-	if errors.Is(err, errDamaged) {
-		err = fmt.Errorf("line %d: %w", LineAt(text, len(text)), err)
-	}
-	return text, err
+	text, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), data)
+	return text, cmp.Or(err, checkStart(text))
 }
 
-var (
-	errDamaged = errors.New("the file starts as UTF-16, but has a damaged character; correct it, and save it as UTF-8")
-	errZero    = errors.New("the file starts with a zero byte, as UTF-32 and UTF-16 without a byte order mark do; " +
+// checkStart refuses the encodings that would otherwise pass as UTF-8 with a zero between its characters.
+func checkStart(text []byte) error {
+	if bytes.IndexByte(text[:min(len(text), 2)], 0) < 0 {
+		return nil
+	}
+	return errors.New("the file starts with a zero byte, as UTF-32 and UTF-16 without a byte order mark do; " +
 		"save it as UTF-8")
-)
-
-// decoder stops where package unicode would pass on wrong text.
-type decoder struct {
-	transform.Transformer
-	// written counts the bytes of text so far.
-	written int
-}
-
-func newDecoder() *decoder { return &decoder{Transformer: unicode.BOMOverride(transform.Nop)} }
-
-// Transform implements transform.Transformer.
-func (d *decoder) Transform(dst, src []byte, atEOF bool) (nDst, nSrc int, err error) {
-	nDst, nSrc, err = d.Transformer.Transform(dst, src, atEOF)
-	text := dst[:nDst]
-	if d.written < 2 && bytes.IndexByte(text[:min(nDst, 2-d.written)], 0) >= 0 {
-		return 0, nSrc, errZero
-	}
-	d.written += nDst
-	// U+FFFD stands for a damaged character, unless it was only copied from UTF-8.
-	if i := bytes.Index(text, []byte("\ufffd")); i >= 0 && !bytes.HasSuffix(src[:nSrc], text) {
-		return i, nSrc, errDamaged
-	}
-	return nDst, nSrc, err
 }
 
 // LineAt returns the number of the line that contains the byte at offset, counting from 1.

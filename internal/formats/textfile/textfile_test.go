@@ -17,7 +17,7 @@ func TestDecode(t *testing.T) {
 		"a\rb\n":                   "a\rb\n",
 		"M\xfcller":                "M\xfcller",
 		"a\n\x00\x07\ufffd":        "a\n\x00\x07\ufffd",
-		"\ufeff\ufffd":             "\ufffd",
+		"\xff\xfe\xfd\xff":         "\ufffd",
 		"\xff\xfe\xfc\x00":         "ü",
 		"\xfe\xff\xd8\x3d\xde\x00": "😀",
 	} {
@@ -30,9 +30,6 @@ func TestDecode(t *testing.T) {
 		"\x00\x00\xfe\xff\x00\x00\x00a": "UTF-32",
 		"{\x00}\x00":                    "UTF-16 without a byte order mark",
 		"\x00{\x00}":                    "UTF-16 without a byte order mark",
-		"\xff\xfea\x00\n\x00b":          "line 2: the file starts as UTF-16, but has a damaged character",
-		"\xff\xfe\x3d\xd8":              "line 1: the file starts as UTF-16",
-		"\xff\xfe\x3d\xd8a\x00":         "line 1: the file starts as UTF-16",
 	} {
 		if _, err := Decode([]byte(data)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("Decode(%q): error %v, want %q", data, err, want)

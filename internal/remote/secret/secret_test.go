@@ -44,7 +44,6 @@ func TestTextKeepsTheLastGoodValue(t *testing.T) {
 	}{
 		{func() error { return nil }, "HUSH-0", "no such file"},
 		{write("\xff\xfeH\x00U\x00S\x00H\x00\r\x00\n\x00"), "HUSH", ""},
-		{write("\xff\xfeH\x00U"), "HUSH", "damaged character"},
 		{write("HUSH-1\r\n"), "HUSH-1", "<nil>"},
 		{write("HUSH-2\r\n"), "HUSH-2", "<nil>"},
 		{write("\n"), "HUSH-2", "password_file: " + path + " is empty"},

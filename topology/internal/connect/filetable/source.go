@@ -4,6 +4,7 @@
 package filetable
 
 import (
+	"bytes"
 	"fmt"
 	"maps"
 	"os"
@@ -136,7 +137,7 @@ func (s *Source) Parse(content []byte) (*Table, error) {
 	if t := s.last.Load(); t != nil && t.Digest == sum {
 		return t, nil
 	}
-	text, err := textfile.Decode(content)
+	text, err := textfile.Decode(withMark(content))
 	if err != nil {
 		return nil, &Error{s.Path, err}
 	}
@@ -146,4 +147,16 @@ func (s *Source) Parse(content []byte) (*Table, error) {
 	}
 	s.last.Store(b.table)
 	return b.table, nil
+}
+
+// withMark gives UTF-16 its byte order mark if it lacks one. Checkpoints hold such content, and a job
+// that continues from one reads the same file again.
+func withMark(content []byte) []byte {
+	switch bytes.IndexByte(content, 0) {
+	case 0:
+		return append([]byte("\xfe\xff"), content...)
+	case 1:
+		return append([]byte("\xff\xfe"), content...)
+	}
+	return content
 }

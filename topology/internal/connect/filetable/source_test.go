@@ -33,6 +33,9 @@ var spellings = []string{
 	"Prices, in euros\n\nsku|price\n=\"007\"|1.50\nsku|price\n007|1.50\n",
 	"\"\",\"sku\",\"price\"\r\"1\",\"007\",\"1,50\"\r",
 	"\xff\xfe" + strings.Join(strings.Split("sku\tprice\r\n007\t1.50\r\n", ""), "\x00") + "\x00",
+	"\xff\xfe\xfd\xff" + strings.Join(strings.Split("\nsku,price\n007,1.50\n", ""), "\x00") + "\x00", // U+FFFD
+	strings.Join(strings.Split("sku;price\r\n007;1,50\r\n", ""), "\x00") + "\x00",
+	"\x00" + strings.Join(strings.Split("sku,price\n007,1.50\n", ""), "\x00"),
 	"[\n {\"sku\": \"007\", \"price\": 1.50}\n]",
 	"{\"sku\":\"007\",\"price\":1.50}\n\n{\"sku\":\"007\",\"price\":1.50}\n",
 }
@@ -57,6 +60,7 @@ func TestErrorsNameThePlace(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                             "f:1:1: the file is empty",
 		"PK\x03\x04":                   "f:1:1: the file is a workbook",
+		"s\x00\x00\x00":                "f: the file starts with a zero byte, as UTF-32",
 		"sku;cost\n":                   `f:1:1: the header lacks the columns ["price"], and has ["sku" "cost"]`,
 		"sku,price,sku\n":              `f:1:11: the header has the column "sku" twice`,
 		"sku,price\n\"a\nü\",x\n":      "f:3:4: column 2 (price)",

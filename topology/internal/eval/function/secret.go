@@ -90,8 +90,8 @@ func (s *Secret) read() ([]byte, error) {
 	if err == nil && hasMark(key) {
 		key, err = textfile.ToUTF8(key)
 		s.marked = !hasMark(key)
-		if err != nil {
-			return nil, fmt.Errorf("the file that secretFile names is no valid text: %w", err)
+		if err != nil || s.marked && bytes.Contains(key, []byte("\ufffd")) {
+			return nil, errors.New("the file that secretFile names is no valid text; save it as UTF-8")
 		}
 	}
 	if line, ends := bytes.CutSuffix(key, []byte("\n")); ends {
