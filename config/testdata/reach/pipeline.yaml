@@ -58,5 +58,5 @@ sinks:
   checked: {from: wide, topic: to-checked, format: json, key: "{n: n}", not_null: m, key_not_null: n}
   headers: {from: rows, topic: to-headers, headers: {a: n}, headers_from: "{b: n}"}
   binary: {from: rows, topic: to-binary, headers_from: "{b: string(n)}", headers_from_base64: true}
-  net: {from: totals, topic: to-net, emit: on_checkpoint, view: {aliases: netted}}
+  net: {from: totals, topic: to-net, emit: on_checkpoint, keep_positions: 1h, view: {aliases: netted}}
   routed: {from: rows, topic_from: '"n-" + string(n)', topics: n-1, topic_pattern: "n-.*"}
