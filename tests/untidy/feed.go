@@ -2,8 +2,9 @@
 //
 // Each event has a true time, which no job sees. The job gets a time in the value, called the
 // column, and a Kafka timestamp. Either may be wrong, and the job gets the record when a producer
-// happens to send it. The right result follows from the true times alone. The package imports nothing
-// of Weir, so any suite can use it.
+// happens to send it. The right result follows from the true times, except that a group outlives
+// a pause which its Kafka timestamps do not show. The package imports nothing of Weir,
+// so any suite can use it.
 package untidy
 
 import (

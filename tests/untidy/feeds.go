@@ -8,7 +8,7 @@ import "slices"
 // change to each record. The arguments of event are the minute, the key and the partition.
 
 // Feeds returns all kinds of input.
-func Feeds() []Feed { return slices.Concat(tidyClocks, wrongClocks, delays, loads) }
+func Feeds() []Feed { return slices.Concat(tidyClocks, wrongClocks, delays, loads, leaps) }
 
 // tidyClocks have the right times, and keys that stay busy or return after their TTL.
 var tidyClocks = []Feed{
@@ -113,6 +113,15 @@ var delays = []Feed{
 	{"all producers pause", Count, func(s *shape) []Record { return changed(s.busy(), s.paused) }},
 	{"one side pauses", Join, func(s *shape) []Record {
 		return slices.Concat(distinct(), changed(s.partners(distinct()), s.paused))
+	}},
+}
+
+// leaps have a column that jumps ahead by more than a TTL, while the sales go on.
+var leaps = []Feed{
+	{"summer time in the west", Count, func(s *shape) []Record { return s.leaping(changed(s.busy(), s.behindUTC)) }},
+	{"summer time in Greenwich", Count, func(s *shape) []Record { return s.leaping(s.busy()) }},
+	{"summer time in the east", Count, func(s *shape) []Record {
+		return s.leaping(changed(s.busy(), func(r Record) Record { return r.offBy(s.zone) }))
 	}},
 }
 

@@ -79,11 +79,11 @@ func (q Query) Rows(records []Record) (rows []Row) {
 }
 
 // lastTotal returns the result of Count for the records of one key, in the order of their true
-// times. A pause of at least the TTL resets the total.
+// times. A pause of at least the TTL resets the total, if the Kafka timestamps show it too.
 func lastTotal(history []Record) []Row {
 	var total Row
 	for i, r := range history {
-		if i == 0 || r.Happened-history[i-1].Happened >= TTL {
+		if i == 0 || min(r.Happened-history[i-1].Happened, r.Timestamp-history[i-1].Timestamp) >= TTL {
 			total = Row{Key: r.Key}
 		}
 		total.ID = max(total.ID, r.ID)

@@ -120,6 +120,16 @@ func (s *shape) lagging(r Record) Record {
 	return event(r.Happened-s.excess, r.Key, 0).sentAt(r.Sent)
 }
 
+// leaping puts the column forward by an hour, from the minute s.moment on.
+func (s *shape) leaping(records []Record) []Record {
+	return changed(records, func(r Record) Record {
+		if r.Happened < s.moment {
+			return r
+		}
+		return r.offBy(hour)
+	})
+}
+
 // behindUTC gives the column a local time west of UTC.
 func (s *shape) behindUTC(r Record) Record { return r.offBy(-s.zone) }
 

@@ -14,6 +14,7 @@ import (
 // Take a count by shop with a TTL of one hour. After orders at 9:00 and 9:30, the count is 2. An
 // order at 10:45 comes more than an hour after the last one, so the count starts again at 1. Each
 // entry stores the time of its last use, so the record itself finds out that its key has expired.
+// If the Kafka timestamps of the orders are less than an hour apart, the count continues.
 //
 // A key that gets no further record is removed by the horizon, which follows the watermark. The
 // readers do not learn of that. If they must, as with final: true, each key also has a timer, which
@@ -125,16 +126,20 @@ func (e *expiring) Record(c *keyed.Call, r *record.Record) error {
 	}
 	c.NoteUse() // lets the horizon wait for the partition whose event times lag most
 	e.fold.horizon.Begin(c)
+	next := expiry.Use{Last: at}
+	if e.deadline == nil {
+		next = expiry.UseBy(c, at)
+	}
 	entry, found, err := e.fold.upsert(c.Group, c.Key)
 	if err != nil {
 		return step.Fatal(err)
 	}
 	if found && e.fold.accumulators.HasLimits() {
-		if err := e.fold.admit(c.Group, entry, at); err != nil {
+		if err := e.fold.admit(c.Group, entry, next); err != nil {
 			return err
 		}
 	}
-	if entry, err = e.renew(c, at, entry, found); err != nil {
+	if entry, err = e.renew(c, next, entry, found); err != nil {
 		return step.Fatal(err)
 	}
 	// Apply on_error here. If the error were returned, package keyed would discard all results of
@@ -176,23 +181,23 @@ func (e *expiring) add(c *keyed.Call, r *record.Record, entry []byte) (err error
 	return err
 }
 
-// renew notes that a record with the given time uses the call's key, and returns the entry to which
+// renew notes that a record with the times in next uses the call's key, and returns the entry to which
 // the record must be added. That is the stored entry if the key is alive, and an empty one if the
 // key is new or has expired. entry and found are the results of fold.upsert.
 //
 // A TTL begins for a new key, for an expired one, and for an undated one that gets its first time.
 // If rows become final, renew sets the key's timer in those three cases. A later record does not
 // move the timer, which sets itself again if it fires too early.
-func (e *expiring) renew(c *keyed.Call, at int64, entry []byte, found bool) (_ []byte, err error) {
+func (e *expiring) renew(c *keyed.Call, next expiry.Use, entry []byte, found bool) (_ []byte, err error) {
 	f := e.fold
 	was := expiry.ReadUse(entry)
-	expired := found && f.horizon.Expired(c.Group, was, at)
+	expired := found && f.horizon.Expired(c.Group, was, next)
 	if found && !expired && was.Dated() { // the key is alive, and its TTL is running already
-		f.horizon.NextUse(c, was, at).Put(entry)
+		f.horizon.NextUse(c, was, next).Put(entry)
 		return entry, nil
 	}
 
-	use := f.horizon.FirstUse(c, at)
+	use := f.horizon.FirstUse(c, next)
 	switch {
 	case !found:
 		// The key is usually new. But an earlier row of it may have had no timer, so that the

@@ -135,7 +135,7 @@ func (f *fold) Apply(b *record.Batch, r *record.Record) (bool, error) {
 		return false, step.Fatal(err)
 	}
 	if found && f.accumulators.HasLimits() {
-		if err := f.admit(group, entry, expiry.Undated); err != nil {
+		if err := f.admit(group, entry, expiry.Use{Last: expiry.Undated}); err != nil {
 			return false, err
 		}
 	}
@@ -212,7 +212,7 @@ func (f *fold) upsert(group record.KeyGroup, key []byte) (entry []byte, found bo
 // entry if that has expired, and notes the current time as its last use.
 func (f *fold) renewByUptime(group record.KeyGroup, entry []byte, found bool) []byte {
 	was, now := expiry.ReadUse(entry), f.uptime.Now(group)
-	if found && f.horizon.Expired(group, was, now) {
+	if found && f.horizon.Expired(group, was, expiry.Use{Last: now}) {
 		entry = f.emptied(entry)
 	}
 	now = max(now, was.Last)

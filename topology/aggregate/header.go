@@ -45,7 +45,10 @@ func (l *Layout) header() header {
 // use returns the times of an entry with a TTL. Forms 1 and 2 store only one time, which then
 // serves as both Kept and Last.
 func (h *header) use(entry []byte) expiry.Use {
-	return expiry.Use{Kept: readInt(entry), Last: readInt(entry[h.useSize-timeSize:])}
+	if h.useSize == expiry.UseSize {
+		return expiry.ReadUse(entry)
+	}
+	return expiry.Use{Kept: readInt(entry), Last: readInt(entry)}
 }
 
 // timestamp returns the timestamp of the key's last record. It requires hasTime.

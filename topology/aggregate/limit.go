@@ -10,12 +10,12 @@ import (
 
 // admit returns an error if f.args would take a list or a percentile of a stored entry beyond its
 // limit. It must precede any change of the entry, so that a refused record does not even renew the
-// TTL. at is the time of the record for a TTL by event time.
-func (f *fold) admit(group record.KeyGroup, entry []byte, at int64) error {
+// TTL. next has the times of the record for a TTL by event time.
+func (f *fold) admit(group record.KeyGroup, entry []byte, next expiry.Use) error {
 	if f.uptime != nil {
-		at = f.uptime.Now(group)
+		next.Last = f.uptime.Now(group)
 	}
-	if f.horizon != nil && f.horizon.Expired(group, expiry.ReadUse(entry), at) {
+	if f.horizon != nil && f.horizon.Expired(group, expiry.ReadUse(entry), next) {
 		return nil
 	}
 	return f.accumulators.AdmitLimits(entry[f.header.size:], f.args)

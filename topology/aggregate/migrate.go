@@ -219,6 +219,9 @@ func (l *Layout) RestartTTL(at time.Time) verb.Migration {
 		}
 
 		m.buf = append(m.buf[:0], e.Value...)
+		if use := m.before.header.use(e.Value); use.Written > 0 {
+			expiry.Use{Kept: use.Kept, Last: use.Written}.Put(m.buf)
+		}
 		for i := 0; i < size; i += timeSize {
 			binary.BigEndian.PutUint64(m.buf[i:], uint64(max(readInt(m.buf[i:]), at.UnixMilli())))
 		}

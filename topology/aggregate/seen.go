@@ -196,7 +196,7 @@ func (f *fold) renewValue(
 		}
 		was = expiry.ReadUse(note)
 	}
-	return f.horizon.Expired(group, was, use.Last), nil
+	return f.horizon.Expired(group, was, use), nil
 }
 
 // dateSeen is called when an undated key gets its first record with a time. The distinct values

@@ -34,6 +34,11 @@ func hoursAfterStart(hours int) int64 {
 
 // loadScans runs a script on a record for each time, all written at once. The values of n are 1, 2, 4...
 func loadScans(t *testing.T, script string, times ...any) *offline.Job {
+	return writeScans(t, script, 0, times...)
+}
+
+// writeScans is loadScans for records whose Kafka timestamps are some hours apart.
+func writeScans(t *testing.T, script string, hours int, times ...any) *offline.Job {
 	o := load(t, "job.sql", script)
 	o.Start = clockStart
 	job, err := offline.Start(o)
@@ -41,7 +46,7 @@ func loadScans(t *testing.T, script string, times ...any) *offline.Job {
 
 	for i, at := range times {
 		value := fmt.Appendf(nil, `{"k":1,"n":%d,"ts":%v}`, 1<<i, at)
-		_, err := job.Append("scans", record.Record{Value: value, Timestamp: hoursAfterStart(0)})
+		_, err := job.Append("scans", record.Record{Value: value, Timestamp: hoursAfterStart((i + 1 - len(times)) * hours)})
 		must(t, err)
 	}
 	must(t, job.Finish(t.Context()))
@@ -53,13 +58,13 @@ func wantScanResult(t *testing.T, job *offline.Job, n int) {
 	wantCompacted(t, job, "res", map[string]string{`{"k":1}`: fmt.Sprintf(`{"k":1,"n":%d}`, n)})
 }
 
-// A first row also counts the Kafka timestamps, which are all the same here.
+// By their Kafka timestamps alone, all three records would be more than a TTL apart.
 func TestEveryTTLCountsTheWatermarkColumn(t *testing.T) {
 	for query, want := range map[string]int{
 		scanSums: 6, scanSums + " HAVING SUM(n) > 0": 6,
 		"SELECT * FROM (" + scanSums + ") WHERE n > 0":                                      6,
 		"SELECT k, SUM(n) OVER (PARTITION BY k ORDER BY pt) FROM scans":                     6,
-		"SELECT k, n FROM scans QUALIFY ROW_NUMBER() OVER (PARTITION BY k ORDER BY pt) = 1": 1,
+		"SELECT k, n FROM scans QUALIFY ROW_NUMBER() OVER (PARTITION BY k ORDER BY pt) = 1": 2,
 
 		"SELECT k, SUM(n) FROM (SELECT k, n FROM scans UNION ALL SELECT k, n FROM plain WHERE n < 0) GROUP BY k": 6,
 
@@ -67,8 +72,8 @@ func TestEveryTTLCountsTheWatermarkColumn(t *testing.T) {
 		"SELECT 1, SUM(n) FROM scans HAVING SUM(n) > 0": 7,
 	} {
 		t.Run(query, func(t *testing.T) {
-			job := loadScans(t, oneDay+scanTables+query, hoursAfterStart(-200), hoursAfterStart(-100), hoursAfterStart(-99))
-			wantScanResult(t, job, want)
+			times := []any{hoursAfterStart(-200), hoursAfterStart(-100), hoursAfterStart(-99)}
+			wantScanResult(t, writeScans(t, oneDay+scanTables+query, 30, times...), want)
 		})
 	}
 }

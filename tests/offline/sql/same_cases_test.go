@@ -95,16 +95,17 @@ func TestASortedTotalIsCompleteOnceItsTopicIsQuiet(t *testing.T) {
 	}
 }
 
-// Ten days of history are loaded at once, so only the column tells that the key has expired.
+// The Kafka timestamps are all five days apart, so only the column tells that the last record continues the total.
 func TestATrueHavingKeepsTheClockOfATTL(t *testing.T) {
 	for name, having := range map[string]string{"plain": "", "having": " HAVING SUM(n) > 0"} {
 		t.Run(name, func(t *testing.T) {
 			script := oneDay + overAAndB(delayedColumns, "SELECT k, SUM(n) FROM a GROUP BY k"+having, true)
 			j := startClocked(t, "job.sql", script, 1, 1)
 			for i, n := range []int{100, 20, 3} {
-				j.sendStamped("a", 0, 0, n, j.epoch(time.Duration(3-i)*fiveDaysAgo), 0)
+				column := time.Duration(3-min(i, 1)) * fiveDaysAgo
+				j.sendStamped("a", 0, 0, n, j.epoch(column), time.Duration(2-i)*fiveDaysAgo)
 			}
-			j.wantRows(quietLimit, true, rowKN(0, 3))
+			j.wantRows(quietLimit, true, rowKN(0, 23))
 		})
 	}
 }

@@ -33,8 +33,8 @@ type ttlScript struct {
 	// sideOrders has ttlOutput.rightFirst of each join.
 	sideOrders []*bool
 	ties       ttlTies
-	// loading is that of all tables. A regular join or a first row compares Kafka timestamps too, so the
-	// reference has to know them.
+	// loading is that of all tables. A group, a regular join or a first row compares Kafka timestamps
+	// too, so the reference has to know them.
 	loading ttlLoading
 }
 
@@ -62,7 +62,7 @@ func newTTLScript(random *rand.Rand, watermarks int) *ttlScript {
 }
 
 // newLoadedScript returns a script whose records have all reached Kafka together. No two of them are a
-// TTL apart by both times, so joins and first rows keep them all. Groups still go by the column.
+// TTL apart by both times, so groups, joins and first rows keep them all.
 func newLoadedScript(random *rand.Rand) *ttlScript {
 	s := emptyTTLScript(random, 3_600_000)
 	s.watermarks, s.loading = 2, alwaysLoaded
@@ -212,10 +212,6 @@ func (s *ttlScript) summary(in ttlView) ttlView {
 	}
 
 	query, ttl := s.over(in, firstRowsBy(order, 1))
-	s.loading = max(s.loading, alwaysLive)
-	if s.loading == alwaysLoaded {
-		ttl = noTTL
-	}
 	history := func(input ttlInput) ttlHistory { return in.history(input).firstRows(ttl) }
 	return s.add(ttlView{stream: true, grows: true, history: history}, "%s", query)
 }
@@ -223,6 +219,10 @@ func (s *ttlScript) summary(in ttlView) ttlView {
 // over gives a query its input and its TTL.
 func (s *ttlScript) over(in ttlView, sql string) (query string, ttl int) {
 	hint, ttls := s.hint(false, in.name)
+	s.loading = max(s.loading, alwaysLive)
+	if s.loading == alwaysLoaded {
+		ttls[0] = noTTL
+	}
 	return strings.NewReplacer("SELECT ", "SELECT "+hint, "$", in.name).Replace(sql), ttls[0]
 }
 

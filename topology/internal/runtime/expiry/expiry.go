@@ -108,10 +108,13 @@ func (t TTL) CheckTime(c *keyed.Call) error {
 	return fmt.Errorf("the record has the Kafka timestamp %d, which is not a time; give the source time.from", c.Time)
 }
 
-// Passed reports whether a TTL or more lies between last, the time of a key's previous record, and
-// now, the time of its new one. The new record then starts from empty state. The verb must check
-// this itself, because the result must not depend on whether the key's timer has fired yet.
-func (t TTL) Passed(last, now int64) bool { return t.Expires() && now-last >= t.Millis }
+// Passed reports whether a TTL or more lies between the earlier records of a key and its next one,
+// both by their times and by their Kafka timestamps. That record then starts from empty state. The
+// verb must check this itself, because the result must not depend on whether the key's timer has
+// fired yet. The time of the record counts only up to elapsed; see keyed.Call.Elapsed.
+func (t TTL) Passed(was, next Use, elapsed int64) bool {
+	return t.Expires() && min(next.Last, elapsed)-was.Last >= t.Millis && next.kafkaTime()-was.kafkaTime() >= t.Millis
+}
 
 // LastLive returns the last time at which a record of a stream still finds the state of a key. last
 // is the time of the key's last record, and found is false if the key has no state. The result is

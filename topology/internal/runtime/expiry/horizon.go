@@ -118,12 +118,12 @@ func (h *Horizon) Since(group record.KeyGroup) int64 {
 // Removed reports whether an entry counts as absent.
 func (h *Horizon) Removed(group record.KeyGroup, u Use) bool { return u.Kept < h.Since(group) }
 
-// Expired reports whether a record must start its key from empty state. u is the stored Use of the
-// key, and at is the time of the record. The key has expired if it is below the threshold, or if
+// Expired reports whether a record must start its key from empty state. was is the stored Use of the
+// key, and next is that of the record. The key has expired if it is below the threshold, or if
 // the record comes a TTL or more after the previous one. The second rule needs both times, so it
 // does not apply if either is Undated.
-func (h *Horizon) Expired(group record.KeyGroup, u Use, at int64) bool {
-	return h.Removed(group, u) || at != Undated && u.Dated() && h.ttl.Passed(u.Last, min(at, h.elapsed))
+func (h *Horizon) Expired(group record.KeyGroup, was, next Use) bool {
+	return h.Removed(group, was) || was.Dated() && next.Dated() && h.ttl.Passed(was, next, h.elapsed)
 }
 
 // Begin must be called for each record before Expired is.

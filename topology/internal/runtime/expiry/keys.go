@@ -1,6 +1,7 @@
 package expiry
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -17,15 +18,36 @@ import (
 // time in a table of its own, and keeps one timer for each key.
 
 // usedTable has the greatest time of each key's records, as record.AppendTime writes it.
+// Use.Written follows in the same form, unless it is 0.
 const usedTable, timeSize = "used", 8
 
 var errCorrupt = step.Fatal(errors.New("the time of a key's last record in the state is corrupt"))
 
 func render(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
-	if len(e.Value) != timeSize {
-		return verb.Rendered{}, errCorrupt
+	use, err := readUsed(e.Value)
+	if err != nil {
+		return verb.Rendered{}, err
 	}
-	return verb.Rendered{JSON: fmt.Appendf(nil, `{"last_record":%q}`, eventtime.Format(record.ReadTime(e.Value)))}, nil
+	return verb.Rendered{JSON: fmt.Appendf(nil, `{"last_record":%q}`, eventtime.Format(use.Last))}, nil
+}
+
+// readUsed decodes a value of usedTable.
+func readUsed(stored []byte) (Use, error) {
+	switch len(stored) {
+	case timeSize:
+		return Use{Last: record.ReadTime(stored)}, nil
+	case 2 * timeSize:
+		return Use{Last: record.ReadTime(stored), Written: record.ReadTime(stored[timeSize:])}, nil
+	}
+	return Use{}, errCorrupt
+}
+
+func appendUsed(dst []byte, u Use) []byte {
+	dst = record.AppendTime(dst, u.Last)
+	if u.Written > 0 {
+		dst = record.AppendTime(dst, u.Written)
+	}
+	return dst
 }
 
 // Keys stores when each key was last used, and keeps a timer for it. The methods of a nil *Keys
@@ -117,29 +139,33 @@ func (k *Keys) Renew(c *keyed.Call, at int64) (expired bool, err error) {
 	// With final_at, the time comes from the row and is used as it is. For a TTL, NoteUse tracks
 	// the partition whose event times lag most. UsedAt substitutes the wall clock if the record's
 	// time is from a clock that an edit has replaced.
+	next := Use{Last: min(at, record.MaxTime)}
 	if k.deadline == nil {
 		c.NoteUse()
 		at = c.UsedAt(at)
+		next = UseBy(c, min(at, record.MaxTime))
 	}
-	now := min(at, record.MaxTime)
-	last, found, err := k.lastUse(c)
+	was, found, err := k.lastUse(c)
 	if err != nil {
 		return false, err
 	}
-
-	if found {
-		err = k.timers.Renew(c, max(now, last))
-	} else {
-		err = k.timers.StartAt(c, at)
+	if !found {
+		return false, cmp.Or(k.timers.StartAt(c, at), k.store(c, next))
 	}
-	// The table keeps the greatest time, so a record that is not later changes nothing there.
-	if err != nil || found && now <= last {
+
+	// The table keeps the greatest times, so a record that is not later changes nothing there.
+	use := was.And(next)
+	if err := k.timers.Renew(c, use.Last); err != nil || use.Last == was.Last && use.Written == was.Written {
 		return false, err
 	}
+	// Elapsed is before the record's time if a slower partition may still have a record that renews
+	// the key.
+	return k.timers.Passed(was, next, c.Elapsed(next.Last)), k.store(c, use)
+}
 
-	// Elapsed is before now if a slower partition may still have a record that renews the key.
-	k.buf = record.AppendTime(k.buf[:0], now)
-	return found && k.timers.Passed(last, c.Elapsed(now)), k.used.Put(c.Group, c.Key, k.buf)
+func (k *Keys) store(c *keyed.Call, u Use) error {
+	k.buf = appendUsed(k.buf[:0], u)
+	return k.used.Put(c.Group, c.Key, k.buf)
 }
 
 // Start begins the TTL of a key at the time of the call, unless a record has done so.
@@ -158,12 +184,12 @@ func (k *Keys) Due(c *keyed.Call) (bool, error) {
 		return false, nil
 	}
 
-	last, found, err := k.lastUse(c)
+	use, found, err := k.lastUse(c)
 	// A key without a stored time has already outlived its TTL, as when Recheck has set this timer.
 	if err != nil || !found {
 		return err == nil, err
 	}
-	if due, err := k.timers.Due(c, last); !due {
+	if due, err := k.timers.Due(c, use.Last); !due {
 		return false, err
 	}
 	return true, k.used.Delete(c.Group, c.Key)
@@ -172,8 +198,8 @@ func (k *Keys) Due(c *keyed.Call) (bool, error) {
 // ExpiresAt returns the last time at which a record of a stream still finds the state of the call's
 // key, or record.EndOfTime if the key has none. A verb uses it to implement keyed.Expirer.
 func (k *Keys) ExpiresAt(c *keyed.Call) (int64, error) {
-	last, found, err := k.lastUse(c)
-	return k.timers.LastLive(last, found), err
+	use, found, err := k.lastUse(c)
+	return k.timers.LastLive(use.Last, found), err
 }
 
 // FinalAt takes the place of ExpiresAt if the input is a table. A key then outlives its TTL while
@@ -186,9 +212,9 @@ func (k *Keys) FinalAt(c *keyed.Call, hasRows func() (bool, error)) (int64, erro
 	if k == nil {
 		return record.EndOfTime, nil
 	}
-	last, found, err := k.lastUse(c)
+	use, found, err := k.lastUse(c)
 	// The TTL of the key is still running.
-	if err != nil || found && k.timers.Removal(last) >= c.Time {
+	if err != nil || found && k.timers.Removal(use.Last) >= c.Time {
 		return record.EndOfTime, err
 	}
 	if has, err := hasRows(); !has {
@@ -210,15 +236,13 @@ func (k *Keys) Recheck(c *keyed.Call) error {
 	return c.SetTimer(c.Time, nil)
 }
 
-func (k *Keys) lastUse(c *keyed.Call) (at int64, found bool, err error) {
+func (k *Keys) lastUse(c *keyed.Call) (use Use, found bool, err error) {
 	stored, found, err := k.used.Get(c.Group, c.Key)
 	if err != nil || !found {
-		return 0, false, err
+		return Use{}, false, err
 	}
-	if len(stored) != timeSize {
-		return 0, false, errCorrupt
-	}
-	return record.ReadTime(stored), true, nil
+	use, err = readUsed(stored)
+	return use, err == nil, err
 }
 
 // RestoreKey writes the state of Keys for the key of e during a restore. last is the time of its last

@@ -120,10 +120,11 @@ type Operator struct {
 	longWait waitTimer
 	// skew is zero unless the state comes from plan version 1; see former_skew.go.
 	skew formerSkew
-	// bothTimes is true if Kafka timestamps count for a TTL. Only then are slowest (slowest.go) and
-	// read (removal.go) in use.
+	// bothTimes is true if Kafka timestamps count for a TTL. Only then are slowest (slowest.go),
+	// lags (lags.go) and read (removal.go) in use.
 	bothTimes bool
 	slowest   queue.Times
+	lags      [2]queue.Lag
 	read      readProgress
 	// now is the wall clock at the start of the batch. It is set only if backlog is not nil or
 	// bothTimes is true.
@@ -189,7 +190,8 @@ func New(ctx *verb.Context, opts Options, h Handler) (*Operator, error) {
 	}
 	if err == nil {
 		o.restoreSkew()
-		o.slowest = o.queue.Latest().Slowest
+		restored := o.queue.Latest()
+		o.slowest, o.lags = restored.Slowest, restored.Lags
 	}
 	return o, err
 }
@@ -367,6 +369,7 @@ func (o *Operator) Barrier(_ record.CheckpointID, b *record.Batch) (more bool, e
 		o.queue.DropClocks(min(o.watermark.Time, o.queue.Next()))
 	}
 	o.storeSlowest()
+	o.storeLags()
 	err = o.queue.Flush()
 	if err == nil && o.alarms != nil {
 		err = o.alarms.Flush()

@@ -42,7 +42,8 @@ type readProgress struct {
 	caughtUp int64
 	// backlogFrom is the time of the first row that FirstCheck has got in the current backlog, or 0.
 	backlogFrom int64
-	// older and newer summarize the recent writes, because a group does not store when it was written.
+	// older and newer summarize the recent writes, because a group stores only the Kafka timestamp that its
+	// producer has chosen, and not when it was written.
 	// New writes go into newer, which replaces older once the TTLs of older have ended.
 	older, newer writes
 	// started is true once older and newer also cover the writes of earlier attempts.
@@ -108,6 +109,7 @@ func (o *Operator) noteRead() {
 
 	if t := o.watermark.Time; !r.started && t > unplaced && t <= record.MaxTime {
 		r.started = true
+		o.assumeLags(t)
 		// A checkpoint does not store when its groups were written, so assume the worst: just now, by
 		// records as much as margin behind the watermark.
 		if o.now-t > sameTime {
@@ -117,6 +119,7 @@ func (o *Operator) noteRead() {
 	if r.older.until <= r.upTo {
 		r.older, r.newer = r.newer, writes{}
 	}
+	o.endLags()
 }
 
 // disorder returns the span of times that may still wait in the queue: from o.passed, before which all
@@ -139,8 +142,8 @@ func (o *Operator) noteWrite(t, written int64) {
 }
 
 // Removable returns the watermark by which groups may be removed, given the real watermark t. The
-// result is before t if the slowest partition has not got that far (slowest.go), or if records with
-// old times have changed groups within the last TTL.
+// result is before t if the slowest partition has not got that far (slowest.go), if the Kafka timestamps
+// have not (lags.go), or if records with old times have changed groups within the last TTL.
 func (o *Operator) Removable(t int64) int64 {
 	ended := t > record.MaxTime || o.watermark.Time > record.MaxTime && o.backlog.isEmpty()
 	// The watermark alone decides if Kafka timestamps do not count, if t is no real time yet, or if
@@ -151,7 +154,7 @@ func (o *Operator) Removable(t int64) int64 {
 
 	// watermarkAt is the event time of a partition that lags far behind, or record.EndOfTime.
 	handled := o.handled()
-	limit := min(t, o.watermarkAt(handled, t))
+	limit := min(o.byKafkaTime(t), o.watermarkAt(handled, t))
 	for _, w := range [...]writes{o.read.older, o.read.newer} {
 		// The TTLs of these writes have not ended on the wall clock. Their groups look up to w.lag
 		// older than they are, so the limit stays that far behind upTo. bound ends the wait once

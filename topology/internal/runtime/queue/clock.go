@@ -22,6 +22,27 @@ type Clock struct {
 	// Slowest is the last record of the partition whose event times are furthest behind their
 	// Kafka timestamps; see keyed/slowest.go.
 	Slowest Times
+	// Lags has two generations of the records that have renewed groups; see keyed/lags.go.
+	Lags [2]Lag
+}
+
+// Lag summarizes some records. The zero value stands for none.
+type Lag struct {
+	// Millis is the most by which an event time was behind its Kafka timestamp. It can be negative.
+	Millis int64
+	// Until is the Kafka timestamp by which the TTLs of the records have ended.
+	Until int64
+}
+
+// Max returns the summary of the records of both.
+func (l Lag) Max(other Lag) Lag {
+	switch {
+	case l == Lag{}:
+		return other
+	case other == Lag{}:
+		return l
+	}
+	return Lag{Millis: max(l.Millis, other.Millis), Until: max(l.Until, other.Until)}
 }
 
 // Times are the event time and the Kafka timestamp of a record in a partition.
@@ -45,7 +66,7 @@ func (t Times) slower(other Times) Times {
 func (c Clock) later(other Clock) Clock {
 	return Clock{
 		Estimate: max(c.Estimate, other.Estimate), Renewed: max(c.Renewed, other.Renewed), Skew: max(c.Skew, other.Skew),
-		Slowest: c.Slowest.slower(other.Slowest),
+		Slowest: c.Slowest.slower(other.Slowest), Lags: [2]Lag{c.Lags[0].Max(other.Lags[0]), c.Lags[1].Max(other.Lags[1])},
 	}
 }
 
@@ -103,12 +124,29 @@ func (q *Queue) DropOthers(skew int64, slowest Times) {
 	}
 }
 
+// SetLags replaces Clock.Lags in the key groups for which owns reports true. The next Flush stores
+// the change.
+func (q *Queue) SetLags(owns func(record.KeyGroup) bool, lags [2]Lag) {
+	if q.clocks == nil && lags == [2]Lag{} {
+		return
+	}
+	if q.clocks == nil {
+		q.clocks = make([]Clock, q.groups)
+	}
+
+	for i := range q.clocks {
+		if group := record.KeyGroup(i); q.clocks[i].Lags != lags && owns(group) {
+			q.clocks[i].Lags, q.dirty[group] = lags, true
+		}
+	}
+}
+
 // DropClocks resets Clock.Estimate and Clock.Renewed in each key group where both are before the
 // given time. An operator with event time calls it once the watermark has passed them, because they
 // then need not be stored any longer. The next Flush stores the change.
 func (q *Queue) DropClocks(before int64) {
 	for group, clock := range q.clocks {
-		rest := Clock{Skew: clock.Skew, Slowest: clock.Slowest}
+		rest := Clock{Skew: clock.Skew, Slowest: clock.Slowest, Lags: clock.Lags}
 		if clock != rest && max(clock.Estimate, clock.Renewed) < before {
 			q.clocks[group] = rest
 			q.dirty[record.KeyGroup(group)] = true

@@ -43,7 +43,7 @@ func (s *State) RestartTTL(at time.Time) verb.Migration {
 			return e.Value, true, nil
 		}
 		h, err := s.head(e.Value)
-		h.time = max(h.time, at.UnixMilli())
+		h.time, h.written = max(h.time, at.UnixMilli()), 0
 		return h.append(nil), true, err
 	}}
 }

@@ -157,7 +157,11 @@ func (h *handler) process(c *keyed.Call, r *record.Record) (err error) {
 	defer step.Recover(&err)
 	now, waited := max(c.UsedAt(c.Time), h.head.time), h.head.waiting
 	c.NoteUse()
-	if err := h.prepare(c, now); err != nil {
+	next := expiry.Use{Last: now}
+	if h.timers.Expires() && !h.onlyDurations { // the length of a range is no TTL
+		next = expiry.UseBy(c, now)
+	}
+	if err := h.prepare(c, next); err != nil {
 		return err
 	}
 	// prepare has emitted waiting records, whose rows have overwritten the values in the evaluator.
@@ -169,6 +173,7 @@ func (h *handler) process(c *keyed.Call, r *record.Record) (err error) {
 	if err := h.admit(c); err != nil {
 		return err
 	}
+	h.head.written = h.head.use().And(next).Written
 	if err := h.add(c, now); err != nil {
 		return err
 	}
@@ -196,15 +201,16 @@ func (h *handler) process(c *keyed.Call, r *record.Record) (err error) {
 	return h.emit(c, h.results)
 }
 
-// prepare does the work that precedes a record with the given time. It empties an expired key, or
+// prepare does the work that precedes a record with the given times. It empties an expired key, or
 // else emits the waiting rows that are ready and removes the items that leave their frames. Only
 // this part of a record may return errYield, because the record has not been added yet.
-func (h *handler) prepare(c *keyed.Call, now int64) error {
+func (h *handler) prepare(c *keyed.Call, next expiry.Use) error {
+	now := next.Last
 	if err := h.timers.Renew(c, now); err != nil {
 		return err
 	}
 	// rows is 0 for a new key, and for an expired one that an earlier keyed.Call has begun to empty.
-	if h.head.rows == 0 || h.hasExpired(c, now) {
+	if h.head.rows == 0 || h.hasExpired(c, next) {
 		return h.forget(c)
 	}
 	// Timers normally release the waiting rows, but an edit may have changed what they wait for.
@@ -227,11 +233,11 @@ func (h *handler) prepare(c *keyed.Call, now int64) error {
 // that the key starts empty. The result is always false if all frames are ranges that are measured
 // in Kafka timestamps. The TTL is then only the length of the longest range, and event times cannot
 // tell whether that has passed.
-func (h *handler) hasExpired(c *keyed.Call, now int64) bool {
+func (h *handler) hasExpired(c *keyed.Call, next expiry.Use) bool {
 	if h.onlyDurations && c.ShowsKafkaTime() {
 		return false
 	}
-	return h.timers.Passed(h.head.time, c.Elapsed(now))
+	return h.timers.Passed(h.head.use(), next, c.Elapsed(next.Last))
 }
 
 // rangeTime returns the position of the current record in a range. now is the time at which the

@@ -6,6 +6,7 @@ import (
 
 	"github.com/weirstream/weir/internal/base/sized"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
 )
@@ -22,18 +23,21 @@ func (x extent) len() int64 { return x.end - x.first }
 
 // head is the value of a key in headTable. Its stored form begins with six varints, which
 // head.numbers lists. Each track follows, as the two varints of its extent and its value with the
-// length in front. rangeTime comes last, and only if byKafkaTime is true.
+// length in front. rangeTime follows if byKafkaTime is true or written is set. If written is set,
+// byKafkaTime as 0 or 1 and written come last.
 type head struct {
 	// rows counts the records. It is 0 while the state of an expired key is being removed.
 	rows int64
 	// time is the greatest time of a record. timer is the time of the key's current expiry timer. An
 	// expiry timer that fires at another time is outdated, and is ignored.
 	time, timer int64
+	// written is the greatest Kafka timestamp of a record, as in expiry.Use.
+	written int64
 	// rangeTime is the time that the last record has in the frames that are ranges; see
 	// handler.rangeTime.
 	rangeTime int64
 	// byKafkaTime is true if rangeTime comes from that record's Kafka timestamp instead of its event
-	// time. Otherwise rangeTime is not stored, and decode sets it to time.
+	// time. Otherwise rangeTime need not be stored, and decode then sets it to time.
 	byKafkaTime bool
 	// waiting has the numbers of the records in waitingTable, whose rows are not emitted yet. Those
 	// with a number below settled have the results of their ranges.
@@ -69,11 +73,22 @@ func (h *head) append(dst []byte) []byte {
 	for _, t := range h.tracks {
 		dst = sized.Append(binary.AppendVarint(binary.AppendVarint(dst, t.first), t.end), t.value)
 	}
-	if h.byKafkaTime {
+	if h.byKafkaTime || h.written > 0 {
 		dst = binary.AppendVarint(dst, h.rangeTime)
 	}
-	return dst
+	if h.written == 0 {
+		return dst
+	}
+
+	var byKafkaTime int64
+	if h.byKafkaTime {
+		byKafkaTime = 1
+	}
+	return binary.AppendVarint(binary.AppendVarint(dst, byKafkaTime), h.written)
 }
+
+// use returns the times from which the TTL of the key runs.
+func (h *head) use() expiry.Use { return expiry.Use{Last: h.time, Written: h.written} }
 
 // decode copies a stored head into h, which has the right number of tracks.
 func (h *head) decode(stored []byte) error {
@@ -88,6 +103,10 @@ func (h *head) decode(stored []byte) error {
 	h.rangeTime, h.byKafkaTime = h.time, len(d.Rest) > 0
 	if h.byKafkaTime {
 		h.rangeTime = d.Varint()
+	}
+	h.written = 0
+	if len(d.Rest) > 0 {
+		h.byKafkaTime, h.written = d.Varint() == 1, d.Varint()
 	}
 	if len(d.Rest) > 0 {
 		return errCorrupt
