@@ -58,6 +58,15 @@ func TestDamageAndTotalsMatchTheirGoldenFiles(t *testing.T) {
 	}, (*Savepoint).Encode, DecodeSavepoint)
 }
 
+func TestLateRecordsMatchTheirGoldenFile(t *testing.T) {
+	m := lastingManifest()
+	m.Written, m.Damage = nil, damage.List{{
+		ID: "3f9a1c07", Kind: damage.Late, Time: documentTime, Text: "late records", Source: "sum", Topics: []string{"a"},
+		Rebuildable: true, Late: damage.Lateness{Count: 3, Earliest: 1_700_000_000_000, DelayMillis: 91_000},
+	}}
+	checkGolden(t, "late-manifest.json", m, (*Manifest).Encode, Decode)
+}
+
 // An earlier release decodes a manifest without unpackLasting.
 func TestDamageHidesNothingFromAnEarlierRelease(t *testing.T) {
 	m := lastingManifest()

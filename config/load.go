@@ -149,6 +149,7 @@ func (d *document) config(flags *pflag.FlagSet) (*Config, error) {
 	c.Spec.Upserts = d.script.upserts()
 	c.Spec.NullFilters = d.script.nullFilters()
 	c.Spec.KeyColumns, c.Spec.AcceptsArrival = d.script.keyOrder()
+	c.Spec.DefaultLate, c.Spec.ProcTime = d.script.lateness()
 	c.Spec.Variables = d.variables()
 	c.Spec.EveryUpdate = c.Checkpoint.Guarantee == "at_least_once"
 	d.addForms(&c.Spec, c.Spec)

@@ -86,6 +86,15 @@ func (s *script) keyOrder() (keyColumns map[string][]string, acceptsArrival bool
 	return s.pipeline.KeyColumns(), s.pipeline.AcceptsArrival()
 }
 
+// lateness returns the names of the sources for which the script chooses no policy for late records,
+// and of those whose event time stands for PROCTIME(). s may be nil.
+func (s *script) lateness() (byDefault, procTime []string) {
+	if s == nil {
+		return nil, nil
+	}
+	return s.pipeline.DefaultLate, s.pipeline.ProcTime
+}
+
 // ScriptTable returns the SQL table that a source reads, or nil without a script.
 func (c *Config) ScriptTable(source string) *tabledef.Table {
 	if c.doc == nil || c.doc.script == nil {

@@ -57,6 +57,7 @@ type rejectedRecord struct {
 func countLate(to *notice.Counters, policy topology.Policy, r rejectedRecord) {
 	if policy == topology.Drop {
 		to.Add(notice.LateDropped, 1)
+		to.Miss(notice.LateDropped, r.Source, r.Timestamp, r.Due())
 	}
 	countRejected(to, notice.Late, r)
 }

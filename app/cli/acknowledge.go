@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -33,9 +34,9 @@ func newAcknowledge() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "acknowledge FILE [ID...]",
 		Short: "Accept known damage to the results, so that the job is healthy again",
-		Long: `A job remembers each accepted loss, skipped record and incomplete output. It has the verdict damaged until
-a repair has covered that. This command accepts the damage with the given IDs instead, and corrects no result.
-weir status prints the IDs. Without an ID, the command only lists the damage in the last checkpoint.
+		Long: `A job remembers each accepted loss, skipped or late record and incomplete output. It has the verdict damaged
+until a repair has covered that. This command accepts the damage with the given IDs instead, and corrects no
+result. weir status prints the IDs. Without an ID, the command only lists the damage in the last checkpoint.
 
 The command also ends the warning about a field that has disappeared, a join that has stopped matching,
 or the differences that one run of weir verify has found.
@@ -118,7 +119,24 @@ func (a *acknowledgeCommand) settle(ctx context.Context, e damage.Entry, report 
 		return nil
 	}
 	report.Acknowledged = append(report.Acknowledged, shown)
+	if err := a.noteCount(ctx, e); err != nil {
+		return err
+	}
 	return notes.Create(ctx, e.ID, time.Now().UTC().Format(time.RFC3339)+" "+shown.Describe())
+}
+
+// noteCount limits the acknowledgement of late records to those that e has now. The count of an
+// interrupted command stays, because it is not greater.
+func (a *acknowledgeCommand) noteCount(ctx context.Context, e damage.Entry) error {
+	if e.Kind != damage.Late {
+		return nil
+	}
+
+	counts := a.catalog.Notes(damage.AcknowledgedCounts)
+	if note, err := counts.Get(ctx, e.ID); err != nil || note != "" {
+		return err
+	}
+	return counts.Create(ctx, e.ID, strconv.FormatInt(e.Late.Count, 10))
 }
 
 func (a *acknowledgeCommand) write(report acknowledgeReport) error {

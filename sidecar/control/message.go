@@ -286,6 +286,15 @@ type Report struct {
 	Rates  []rates.Observation `json:",omitempty"`
 	// Marks are those of the subtask's positions.
 	Marks readmark.List `json:",omitempty"`
+	// Late has the records that have come too late since the subtask's previous acknowledgement.
+	Late []LateRecords `json:",omitempty"`
+}
+
+// LateRecords is a notice.Missed, with the names of its source and its cause. Source is empty if
+// there is no single one.
+type LateRecords struct {
+	Step, Source, Cause     string
+	Count, Earliest, Behind int64
 }
 
 // Failed reports that a worker's part of an attempt has failed.

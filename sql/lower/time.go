@@ -213,7 +213,16 @@ func (l *lowering) dropLate(r *relation.Relation) {
 	if isOfPipeline(r.Table) && r.Table.File == "" {
 		return
 	}
-	if source := l.sources.sub(l.built[r].names[0]); source.at(r.Pos).setDefault("on_late", "drop") && l.Local == nil {
+
+	name, isProcTime := l.built[r].names[0], r.Table.Time != nil && relation.IsProcTime(r.Table.Time, nil)
+	if isProcTime && !slices.Contains(l.ProcTime, name) {
+		l.ProcTime = append(l.ProcTime, name)
+	}
+	if !l.sources.sub(name).at(r.Pos).setDefault("on_late", "drop") {
+		return
+	}
+	l.DefaultLate = append(l.DefaultLate, name)
+	if l.Local == nil && !isProcTime {
 		l.report.Advise(r.Pos, "late records of "+r.Name+" are dropped and counted; "+
 			"choose 'weir.on_late' = 'drop', 'dead_letter' or 'fail'")
 	}

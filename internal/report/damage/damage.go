@@ -1,5 +1,5 @@
-// Package damage describes the known faults in a job's results: accepted losses, skipped records
-// and incomplete outputs.
+// Package damage describes the known faults in a job's results: accepted losses, skipped or
+// late records, and incomplete outputs.
 //
 // Each checkpoint and savepoint stores the job's [List], so an entry outlives restarts and changes
 // of the coordinator. It keeps the job from being healthy until a repair has covered all its
@@ -47,6 +47,9 @@ const (
 	// Deletes is Input for a table whose compacted topic may have lost unread tombstones. The topic
 	// still has all rows, so a reload needs no new snapshot.
 	Deletes Kind = "deletes"
+	// Late is for records that have come too late for an operator. A repair covers it as it does
+	// Input, but its replay may drop the records again, which is new damage.
+	Late Kind = "late"
 	// Permanent is for damage that no repair covers, such as lost records of an append topic. The
 	// exceptions are a skipped record and a new snapshot of a table that is later reloaded.
 	Permanent Kind = "permanent"
@@ -60,11 +63,14 @@ type Entry struct {
 	// Text is a clause that says what has happened.
 	Text string `json:"text"`
 	// Source names the source whose input is affected. It is empty if there is no single one.
+	// For the kind Late, it names the operator.
 	Source string `json:"source,omitempty"`
 	// Skipped is the record that --seek has skipped, or zero.
 	Skipped record.Position `json:"skipped,omitzero"`
 	// Snapshot is the first row of a table's new snapshot, or zero.
 	Snapshot record.Position `json:"snapshot,omitzero"`
+	// Late is zero for the other kinds.
+	Late Lateness `json:"late,omitzero"`
 	// Topics are the affected outputs that no repair has covered yet.
 	Topics []string `json:"topics,omitempty"`
 	// Rebuildable is true if a rebuild can be expected to cover the entry, so that the verdict
@@ -80,12 +86,26 @@ type List []Entry
 
 // Add returns l with an incident that was found at the given time. It sets the ID and the time of
 // the entry. The entry replaces an earlier one with the same text and topics, because neither an
-// acknowledgement of that one nor a repair that has begun since covers the new incident.
+// acknowledgement of that one nor a repair that has begun since covers the new incident. Late
+// records join such an entry instead; see late.go.
 func (l List) Add(e Entry, now time.Time) List {
-	e.Text, e.Time = clip.Middle(e.Text, maxText), now.UTC()
-	e.ID = newID(e.Time.Format(time.RFC3339Nano), e.Text)
-	isSame := func(was Entry) bool { return was.Text == e.Text && slices.Equal(was.Topics, e.Topics) }
-	return slices.DeleteFunc(slices.Clone(l), isSame).Merge(List{e})
+	e.Text = clip.Middle(e.Text, maxText)
+	if e.Kind == Late {
+		return l.addLate(e, now)
+	}
+	return slices.DeleteFunc(slices.Clone(l), e.isLike).Merge(List{e.foundAt(now)})
+}
+
+// foundAt returns e with its time and its ID.
+func (e Entry) foundAt(now time.Time) Entry {
+	e.Time = now.UTC()
+	e.ID = newID(e.Time.Format(time.RFC3339Nano), e.Text, e.Source)
+	return e
+}
+
+// isLike reports whether two entries describe the same kind of incident in the same place.
+func (e Entry) isLike(other Entry) bool {
+	return e.Text == other.Text && slices.Equal(e.Topics, other.Topics)
 }
 
 // newID returns the ID for weir acknowledge of an incident that the parts identify.

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/weirstream/weir/internal/formats/duration"
 )
 
 // Damage is a known fault in the results, which no repair has covered and nobody has acknowledged.
@@ -18,6 +20,10 @@ type Damage struct {
 	Rebuild []string `json:"rebuild,omitempty"`
 	// Reload names the input table whose reload can correct the topics, or is empty.
 	Reload string `json:"reload,omitempty"`
+	// LateRecords counts the records that have come too late, if that is the damage. A rebuild needs
+	// CountLateSeconds as the value of --count-late.
+	LateRecords      int64   `json:"late_records,omitempty"`
+	CountLateSeconds float64 `json:"count_late_seconds,omitempty"`
 }
 
 // Redrivable counts the records that wait for weir dlq redrive.
@@ -47,14 +53,33 @@ func damagedResults(s *Status) *Diagnosis {
 		text += fmt.Sprintf(" The job has %s.", counted(int64(len(ids)-1), "earlier incident"))
 	}
 	if len(rebuild) > 0 {
-		text += " To correct the rows, run weir rebuild FILE --also " + strings.Join(slices.Compact(rebuild), ",") + "."
+		text += " To correct the rows, run weir rebuild FILE --also " + strings.Join(slices.Compact(rebuild), ",") +
+			countLateFlag(s.Damage) + "."
 	}
 	if len(reload) > 0 {
 		text += " If the topic is compacted, or has a truncate or a complete new snapshot, " +
 			"run weir rebuild FILE --reload " + strings.Join(reload, ",") + "."
 	}
+	if slices.ContainsFunc(s.Damage, func(d Damage) bool { return d.LateRecords > 0 }) {
+		text += " If late records may be left out in future, set " +
+			s.worded("on_late: drop in their source", "'weir.on_late' = 'drop' in their table") + "."
+	}
 	text += " To accept the results as they are, run weir acknowledge FILE " + strings.Join(ids, " ")
 	return &Diagnosis{Level: Degraded, Text: text}
+}
+
+// countLateFlag returns the flag with which a rebuild counts the late records of all entries, or "".
+func countLateFlag(all []Damage) string {
+	var seconds float64
+	for _, d := range all {
+		if len(d.Rebuild) > 0 {
+			seconds = max(seconds, d.CountLateSeconds)
+		}
+	}
+	if seconds == 0 {
+		return ""
+	}
+	return " --count-late=" + duration.Format(duration.RoundUp(exactly(seconds)))
 }
 
 // WithoutDamage returns the warnings that do not repeat an entry of s.Damage.

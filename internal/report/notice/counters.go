@@ -40,6 +40,7 @@ type Counters struct {
 	matches rates.Counter
 	// snapshot is the first row of the latest new snapshot that a source has read.
 	snapshot atomic.Pointer[Example]
+	missed   missedList
 }
 
 type counter struct {

@@ -24,6 +24,7 @@ func TestALateBacklogIsCounted(t *testing.T) {
 		"warning": func(u *user, _ text) string {
 			return strings.Replace(u.awaitStatus("backlog").find(`(weir rebuild \S+ \S+) counts`), "FILE", "job.sql", 1)
 		},
+		"verdict": func(u *user, _ text) string { return u.awaitDamage().countLate() },
 		"verify": func(u *user, _ text) string {
 			report := u.ends(u.start("weir verify job.sql"), statusUnchecked)
 			u.ends(u.start("weir verify job.sql "+report.find(`(--count-late=\S+) shows`)), statusDiffers).says("differs 0 0 1")
@@ -37,6 +38,9 @@ func TestALateBacklogIsCounted(t *testing.T) {
 				counted := map[string]int{"2026 23:00": 1 + 4, "2026 23:01": 2}
 				u.awaitRows("totals", counted)
 				u.run("weir verify job.sql")
+				u.awaitOwnCommit()
+				u.restart()
+				u.awaitStatus("is healthy")
 
 				// The job has its own watermarks again, and a later rebuild still counts only that backlog.
 				u.orderAt(100, 16)
@@ -46,6 +50,7 @@ func TestALateBacklogIsCounted(t *testing.T) {
 				u.restart()
 				u.repair("weir rebuild job.sql")
 				u.awaitRows("totals", counted)
+				u.acknowledge()
 				u.awaitStatus("is healthy")
 			})
 		})

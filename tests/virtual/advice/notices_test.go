@@ -61,6 +61,7 @@ func TestALongerWatermarkDelayCoversLateRecords(t *testing.T) {
 
 		u.edit("INTERVAL "+notice.find(`instead of ('\d+' SECOND)`), notice.find(`subtract (INTERVAL '\d+' SECOND)`))
 		u.restart()
+		u.acknowledge()
 		u.awaitStatus("is healthy")
 		u.orderAt(140, 8)
 		time.Sleep(5 * time.Second)

@@ -18,6 +18,8 @@ type knownDamage struct {
 	// lostInput is true once input was deleted, compacted or left behind. Only then may the job know
 	// of further damage.
 	lostInput bool
+	// dropsLate is true once a script without a policy for late records may have dropped some.
+	dropsLate bool
 }
 
 func TestLivesWithDamage(t *testing.T) { runTheme(t, "damage", 1, 2) }
@@ -70,7 +72,7 @@ func (d *knownDamage) check(shown []jobstatus.Damage) (ids []string, _ error) {
 		ids = append(ids, e.ID)
 		if words := strings.Fields(e.Text); words[0] == "--seek" {
 			skips = append(skips, words[1])
-		} else if !d.lostInput {
+		} else if !d.lostInput && (e.LateRecords == 0 || !d.dropsLate) {
 			return nil, fmt.Errorf("the life has lost no input, but the job has the damage %s", e.Describe())
 		}
 	}

@@ -1,6 +1,12 @@
 package life
 
-import "time"
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/internal/report/jobstatus"
+)
 
 // countLate covers each backlog of a life.
 const countLate = "--count-late=1h"
@@ -29,7 +35,9 @@ func (l *life) hang(o operation) {
 		s.history = append(s.history, c)
 	}
 	s.orderInEachPartition()
+	l.damage.dropsLate = true
 	l.settle()
+	l.awaitLateDamage()
 
 	// By default, weir verify may say that it has not checked the rows. With the flag, it must count them.
 	for _, got := range l.checkVerdicts(countLate, "--accept=timing").Outputs {
@@ -37,4 +45,21 @@ func (l *life) hang(o operation) {
 			l.t.Fatalf("weir verify %s has not checked all rows: %+v", countLate, got)
 		}
 	}
+}
+
+// awaitLateDamage requires that the job knows of the orders that its windows have just dropped, unless
+// the script asks to drop them.
+func (l *life) awaitLateDamage() {
+	if !slices.Contains(l.script.names(), "windows") || l.script.hasHandler() {
+		return
+	}
+
+	isOfWindows := func(d jobstatus.Damage) bool { return d.LateRecords > 0 && slices.Contains(d.Topics, "windows") }
+	l.job.await(func() error {
+		s, err := l.job.status(l.t.Context(), l.job.instances[0])
+		if err == nil && !slices.ContainsFunc(s.Damage, isOfWindows) {
+			return errors.New("the late orders are no damage")
+		}
+		return err
+	})
 }

@@ -10,6 +10,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strconv"
 	"sync"
 	"time"
 
@@ -39,6 +40,7 @@ type Start struct {
 	Rebuildable []string
 	// Replays is true if the attempt reads records for a repair, which the totals already include.
 	Replays bool
+	Late    LateJudge
 }
 
 // Keeper serves one attempt. Any goroutine may use it.
@@ -99,6 +101,7 @@ func (k *Keeper) Report(r *control.Report) {
 		}
 		k.mu.damage = k.mu.damage.Add(e, time.Now())
 	}
+	k.mu.damage = k.start.Late.Add(k.mu.damage, r.Late)
 	k.observe(r)
 	k.mu.latest[r.Subtask] = acknowledgement{losses: r.Losses, totals: r.Totals}
 }
@@ -137,7 +140,10 @@ func (k *Keeper) present() (damage.List, totals.List) {
 func (k *Keeper) Fill(s *jobstatus.Status) {
 	list, sum := k.present()
 	for _, e := range list {
-		d := jobstatus.Damage{ID: e.ID, Time: e.Time, Text: e.Text, Topics: e.Topics}
+		d := jobstatus.Damage{
+			ID: e.ID, Time: e.Time, Text: e.Text, Topics: e.Topics, LateRecords: e.Late.Count,
+			CountLateSeconds: (time.Duration(e.Late.DelayMillis) * time.Millisecond).Seconds(),
+		}
 		for _, topic := range e.Topics {
 			if e.Rebuildable && slices.Contains(k.start.Rebuildable, topic) {
 				d.Rebuild = append(d.Rebuild, topic)
@@ -194,10 +200,25 @@ func (k *Keeper) readAcknowledgement(ctx context.Context, e damage.Entry) {
 		return
 	}
 
+	count, err := k.acknowledgedCount(ctx, e)
+	if err != nil {
+		return
+	}
+
 	k.settings.Logger.Info("damage to the results was acknowledged", "id", e.ID, "damage", e.Text)
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.mu.damage = k.mu.damage.Without(e.ID)
+	k.mu.damage = k.mu.damage.Acknowledge(e.ID, count)
+}
+
+// acknowledgedCount returns how many late records the acknowledgement of e covers. Without a note
+// on that, it covers all that e has.
+func (k *Keeper) acknowledgedCount(ctx context.Context, e damage.Entry) (int64, error) {
+	note, err := k.catalog.Notes(damage.AcknowledgedCounts).Get(ctx, e.ID)
+	if err != nil || note == "" {
+		return e.Late.Count, err
+	}
+	return strconv.ParseInt(note, 10, 64)
 }
 
 func (k *Keeper) readRedrives(ctx context.Context, q totals.Queue) {

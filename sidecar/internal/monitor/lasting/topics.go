@@ -9,8 +9,8 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// TopicsOf returns the sorted topics of the sinks that a source feeds, or of all sinks if source is
-// empty. A sink that chooses the topic for each record appears under its own name.
+// TopicsOf returns the sorted topics of the sinks that a source or an operator feeds, or of all sinks
+// if source is empty. A sink that chooses the topic for each record appears under its own name.
 func TopicsOf(g *topology.Graph, source string) (topics []string) {
 	fed := fedBy(g, source)
 	for i := range g.Sinks {

@@ -241,6 +241,9 @@ func (r *Replay) resolve(
 	if err != nil {
 		return nil, nil, err
 	}
+	if previous != nil {
+		at.Lasting.Damage = previous.Damage
+	}
 	// Compare each output only up to where it ended at the job's checkpoint, because later records
 	// are results of input beyond the cut. That is possible only if the topic has as many
 	// partitions as it had then.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -13,10 +14,12 @@ import (
 	"github.com/weirstream/weir/barrier"
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/formats/readmark"
+	"github.com/weirstream/weir/internal/report/damage"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/sidecar/coordinator"
 	"github.com/weirstream/weir/sidecar/internal/instance/tablefiles"
+	"github.com/weirstream/weir/sidecar/internal/monitor/lasting"
 	"github.com/weirstream/weir/sidecar/internal/run/worker"
 	"github.com/weirstream/weir/sidecar/internal/state/repair"
 	"github.com/weirstream/weir/sidecar/internal/state/restore"
@@ -47,6 +50,13 @@ type round struct {
 	marks       readmark.Collector
 	// committed is the ID of the round's latest committed checkpoint, or 0.
 	committed atomic.Int64
+	late      lasting.LateJudge
+	mu        struct {
+		sync.Mutex
+		// damage has the records that the rounds so far have dropped as late. The job takes it over
+		// with the head start.
+		damage damage.List
+	}
 }
 
 // run runs one round from the given restore point. Its field Repair describes the rebuild, and
@@ -56,7 +66,9 @@ func (r *Replay) run(ctx context.Context, at *restore.Point) (*checkpoint.Repair
 	n := &round{
 		replay: r, at: at, worker: worker.NewHost(r.env).Local(worker.NoLinks{}),
 		tracker: repair.NewTracker(at.WrittenBefore, at.Repair),
+		late:    lasting.NewLateJudge(r.env.Settings.Graph, at.Repair, at.WrittenBefore),
 	}
+	n.mu.damage = at.Lasting.Damage
 	n.texts.Seeks = at.Seeks.Text()
 	defer n.worker.Close()
 	if err := n.deploy(ctx); err != nil {
@@ -120,7 +132,16 @@ func (n *round) deploy(ctx context.Context) error {
 func (n *round) report(ctx context.Context, r control.Report) error {
 	n.tracker.Report(&r)
 	n.marks.Add(int64(r.Checkpoint), r.Marks)
+	n.addLate(r.Late)
 	return n.coordinator.Report(ctx, r.Report)
+}
+
+// addLate adds the late records of a report to the damage of the replay, and returns that.
+func (n *round) addLate(late []control.LateRecords) damage.List {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.mu.damage = n.late.Add(n.mu.damage, late)
+	return n.mu.damage
 }
 
 // watch shows the progress, and drains the round when its phase is done.
@@ -172,7 +193,7 @@ func (n *round) Prepare(ctx context.Context, done coordinator.Complete) (record.
 		Checkpoint: done.Checkpoint, Parent: done.Checkpoint - 1, Attempt: done.Attempt, Run: n.at.Run,
 		Created: time.Now().UTC(), Groups: n.at.Plan.Groups, Plan: plan, Outputs: n.at.Written(), TableFiles: n.tables,
 		Positions: slices.Concat(done.Positions, n.at.UnreadPositions()), States: states, InFlight: done.InFlight,
-		Marks: n.marks.Take(int64(done.Checkpoint)),
+		Marks: n.marks.Take(int64(done.Checkpoint)), Damage: n.addLate(nil),
 	}
 	n.tracker.Complete(m)
 	return n.replay.env.Catalog.Write(ctx, m)

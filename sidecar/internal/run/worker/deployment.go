@@ -348,6 +348,7 @@ func (dep *Deployment) acknowledge(ctx context.Context, r task.Report) error {
 	flushed := record.CheckpointID(dep.flush.done.Load())
 	full := control.Report{Report: r, Flushed: flushed, Cursors: dep.deliveries.Snapshot(ctx, r.Checkpoint, r.Subtask)}
 	full.Losses = append(dep.losses.list(), dep.newSnapshots(&r)...)
+	full.Late = dep.takeLate(r.Subtask)
 	full.Marks = dep.gaps.marksOf(dep.consumer, &r)
 	full.Totals, full.Rates = dep.totalsOf(r.Subtask), dep.ratesOf(r.Subtask)
 	if dep.env.Settings.ExactlyOnce() {

@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/internal/report/damage"
 	"github.com/weirstream/weir/internal/report/totals"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/task"
 )
 
@@ -84,6 +85,21 @@ func (dep *Deployment) newSnapshots(r *task.Report) (found []damage.Entry) {
 		}
 	}
 	return found
+}
+
+// takeLate returns the records that have come too late for the steps of a subtask since the previous
+// call.
+func (dep *Deployment) takeLate(subtask int) (all []control.LateRecords) {
+	for _, m := range dep.subtasks[subtask].Stats().Notices.TakeMissed() {
+		late := control.LateRecords{
+			Step: m.Node, Cause: m.Cause.String(), Count: m.Count, Earliest: m.Earliest, Behind: m.Behind,
+		}
+		if m.Source >= 0 {
+			late.Source = subscription.SourceOf(dep.plan.Sources[m.Source].Name)
+		}
+		all = append(all, late)
+	}
+	return all
 }
 
 // totalsOf returns what a subtask has dropped or set aside in this attempt. The first subtask of the

@@ -201,6 +201,7 @@ func (b rebuilder) useHeadStart(ctx context.Context, plan plannedRebuild, m chec
 		return nil, err
 	}
 	at.Base.Cursors = last.Cursors
+	at.damage = append(at.damage, m.Damage...) // the records that the replay has dropped as late
 
 	// The rebuild takes over what the replay has found so far: where it began, the signs that it
 	// did not read the input as the job did, and which outputs lack input (Partial).

@@ -49,6 +49,7 @@ func (h damageHeir) start(found []damage.Entry) lasting.Start {
 
 	start := lasting.Start{
 		Damage: h.add(list, found), Totals: h.last.Totals, Replays: h.at.Repair.In(checkpoint.Replaying),
+		Late: lasting.NewLateJudge(h.settings.Graph, h.at.Repair, h.at.WrittenBefore),
 	}
 	for _, topic := range lasting.TopicsOf(h.settings.Graph, "") {
 		if repair.AllowsRebuild(h.settings) && topology.UseOf(h.settings.Graph, topic).Upserts {
@@ -110,7 +111,7 @@ func (h damageHeir) topicsAfterEdit(e damage.Entry) []string {
 	hasLeftOut := len(topics) < len(e.Topics)
 	for _, topic := range lasting.TopicsOf(g, e.Source) {
 		isNew := !hasTopic(h.at.formerOutputs(h.last), topic) && !slices.Contains(topics, topic)
-		isWhole := (e.Kind == damage.Input || e.Kind == damage.Deletes) && h.replays(e, topic)
+		isWhole := (e.Kind == damage.Input || e.Kind == damage.Deletes || e.Kind == damage.Late) && h.replays(e, topic)
 		if isNew && (hasLeftOut || topology.UseOf(g, topic).Upserts) && !isWhole {
 			topics = append(topics, topic)
 		}
@@ -138,7 +139,15 @@ func (h damageHeir) replays(e damage.Entry, topic string) bool {
 	inTables := slices.Contains(tables, e.Source) || e.Source == "" && len(tables) > 0
 	// The time decides for a savepoint that an earlier release has written, which lists no damage.
 	inSavepoint := b.From != nil && (b.From.Damage.Has(e.ID) || !e.Time.After(b.From.Taken))
-	return b.Scope.Of(topic).Treatment == checkpoint.Complete && !inTables && !inSavepoint
+	d := b.Scope.Of(topic)
+	isComputed := d.Treatment == checkpoint.Complete || d.Treatment == checkpoint.FromHorizon && isAfter(e, d.Horizon)
+	return isComputed && !inTables && !inSavepoint
+}
+
+// isAfter reports whether e has affected only rows that a rebuild with the horizon may change. That
+// is known only of late records, whose results are not earlier than they are.
+func isAfter(e damage.Entry, horizon checkpoint.Horizon) bool {
+	return e.Kind == damage.Late && e.Late.Earliest >= horizon.Time
 }
 
 // correctedBy returns a function that reports whether the finished repair r has corrected all rows
@@ -146,11 +155,11 @@ func (h damageHeir) replays(e damage.Entry, topic string) bool {
 func correctedBy(r *checkpoint.Repair) func(damage.Entry, string) bool {
 	return func(e damage.Entry, topic string) bool {
 		return slices.ContainsFunc(r.Corrected(), func(c checkpoint.Correction) bool {
-			_, hasHorizon := r.Horizons[topic]
+			horizon, hasHorizon := r.Horizons[topic]
 			if e.Kind == damage.Rows {
 				return c.Topic == topic && repair.ReplacesAllRows(r, &c)
 			}
-			return c.Topic == topic && !hasHorizon && !c.Partial
+			return c.Topic == topic && (!hasHorizon && !c.Partial || hasHorizon && isAfter(e, horizon))
 		})
 	}
 }

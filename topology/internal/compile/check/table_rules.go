@@ -37,8 +37,8 @@ func (c *compilation) sourceTable(path string, s written.SourceSpec, node *dag.S
 	if implied := s.Table == "" && node.Decoding.IsTable(); !c.boolean(path+".table", s.Table) && !implied {
 		return
 	}
-	if s.OnLate != "" {
-		c.fault(path+".on_late", "has no effect on a table, whose changes are never late")
+	if s.OnLate != "" && s.OnLate != dag.Drop.String() {
+		c.fault(path+".on_late", "must be drop or absent for a table, whose changes are always applied to its rows")
 	}
 	var disorder time.Duration
 	if node.Time != nil {

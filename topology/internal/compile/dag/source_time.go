@@ -207,6 +207,7 @@ func (s *SourceNode) BuildTime(ctx OperatorContext) (verb.Operator, error) {
 		KeepsInvalid:   s.Time.KeepsInvalid,
 		KeepsKafkaTime: s.KeepsTimestamps || s.Demand.Sorted || s.Demand.Expiry || s.Demand.kafkaTime || s.Rows != nil,
 		ShowsKafkaTime: s.KeepsTimestamps,
+		NeverLate:      s.NeverLate,
 	}, f), nil
 }
 

@@ -52,6 +52,10 @@ type Spec struct {
 	// key. AcceptsArrival is true with 'weir.order' = 'arrival'. Both only save work; see package reorder.
 	KeyColumns     map[string][]string
 	AcceptsArrival bool
+	// DefaultLate names the sources that have on_late: drop only because that is the default of SQL.
+	// Their late records are damage. ProcTime names the sources whose event time stands for
+	// PROCTIME(), so that none of their records is late.
+	DefaultLate, ProcTime []string
 	// Variables has the environment variables in each expression, by its path, for messages. The empty
 	// path has those of the script.
 	Variables map[string]envref.Variables

@@ -52,6 +52,9 @@ type Assigner struct {
 	// KeepsKafkaTime saves the Kafka timestamp in record.Record.Written. With ShowsKafkaTime, sinks
 	// and expressions see that timestamp instead of the event time.
 	KeepsKafkaTime, ShowsKafkaTime bool
+	// NeverLate replaces an event time that is behind the watermark by the due time. It is set if the
+	// time stands for PROCTIME(), by which a delayed record belongs to the window that is open.
+	NeverLate bool
 	// now caches the wall clock. checkAhead reads the clock again before it refuses a record.
 	now int64
 }
@@ -98,6 +101,9 @@ func (a *Assigner) Apply(_ *record.Batch, r *record.Record) (keep bool, err erro
 	}
 	r.Timestamp = t
 	a.Stamp(r, true)
+	if a.NeverLate {
+		r.Timestamp = max(t, r.Due())
+	}
 	return true, nil
 }
 

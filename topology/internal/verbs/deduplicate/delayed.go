@@ -13,7 +13,11 @@ import (
 // record's own period may have expired, and records of different periods look like duplicates of
 // each other.
 func (h *handler) watchDelay(cause notice.Cause, r *record.Record, judgedAt int64) {
-	if judgedAt-r.Timestamp < h.within || !h.ctx.Notices.Count(cause) {
+	if judgedAt-r.Timestamp < h.within {
+		return
+	}
+	h.ctx.Notices.Miss(cause, r.Source, r.Timestamp, judgedAt)
+	if !h.ctx.Notices.Count(cause) {
 		return
 	}
 	h.ctx.Notices.Keep(cause, notice.Example{

@@ -104,6 +104,7 @@ func (h *intervalJoin) admit(c *keyed.Call, r *record.Record, e *envelope) (bool
 		return true, step.Fatal(late(r, &partlyLateError{time: r.Timestamp, watermark: c.Time}))
 	case h.mayMissMatches(r, c.Time):
 		h.ctx.Notices.Add(notice.DelayedJoined, 1)
+		h.ctx.Notices.Miss(notice.DelayedJoined, r.Source, r.Timestamp, c.Time)
 	}
 	return true, nil
 }

@@ -214,6 +214,7 @@ func (h *handler) add(c *keyed.Call, t int64, row []byte, missed bool) error {
 
 // countLate counts a row of the time t, for which a window has closed.
 func (h *handler) countLate(c *keyed.Call, r *record.Record, t int64, cause notice.Cause) {
+	h.ctx.Notices.Miss(cause, r.Source, t, c.Time)
 	if !h.ctx.Notices.Count(cause) {
 		return
 	}
