@@ -128,7 +128,7 @@ func (e *expiring) Record(c *keyed.Call, r *record.Record) error {
 	e.fold.horizon.Begin(c)
 	next := expiry.Use{Last: at}
 	if e.deadline == nil {
-		next = expiry.UseBy(c, at)
+		next = e.fold.ttl.UseBy(c, at)
 	}
 	entry, found, err := e.fold.upsert(c.Group, c.Key)
 	if err != nil {

@@ -143,7 +143,7 @@ func (k *Keys) Renew(c *keyed.Call, at int64) (expired bool, err error) {
 	if k.deadline == nil {
 		c.NoteUse()
 		at = c.UsedAt(at)
-		next = UseBy(c, min(at, record.MaxTime))
+		next = k.timers.UseBy(c, min(at, record.MaxTime))
 	}
 	was, found, err := k.lastUse(c)
 	if err != nil {

@@ -13,8 +13,9 @@ import (
 // estimates its watermark from Kafka timestamps, and the key of an old record must not vanish at
 // once.
 //
-// With event time, those two are the same, and a key needs its Kafka timestamp instead. The next
-// record finds the key expired only if a TTL has passed both by event time and by Kafka timestamps.
+// If the times come from a column, those two hardly differ, and a key needs its Kafka timestamp
+// instead. The next record finds the key expired only if a TTL has passed both by the column and
+// by Kafka timestamps.
 
 // Use tells when a key was last used. It begins each entry of a table whose keys expire without
 // timers; see horizon.go. It is stored as Kept and Last, with eight bytes each, big endian. If
@@ -62,7 +63,9 @@ func (u Use) Put(entry []byte) {
 
 // UseBy returns the use of a key by the record of the call alone, whose TTL runs from the time at.
 // It must be called once for each record that renews a key with a plain TTL.
-func UseBy(c *keyed.Call, at int64) Use { return Use{Last: at, Written: c.NoteWritten(at)} }
+func (t TTL) UseBy(c *keyed.Call, at int64) Use {
+	return Use{Last: at, Written: c.NoteWritten(at, t.Millis)}
+}
 
 // And returns the use of a key by the records of both.
 func (u Use) And(next Use) Use {

@@ -20,13 +20,16 @@ import (
 // lagSteps is how often in one TTL the end of a generation moves, and with it the stored clocks.
 const lagSteps = 10
 
-// NoteWritten must be called for each record that renews a group, whose TTL then runs from the time
+// NoteWritten must be called for each record that renews a group, whose ttl then runs from the time
 // at. It returns the Kafka timestamp that the group must store. That is 0 if the timestamp is within
 // a minute of at, or does not count.
-func (c *Call) NoteWritten(at int64) (written int64) {
+//
+// The operator need not have event time itself. After a regular join it may have none, and yet the
+// timestamps of its records come from a column.
+func (c *Call) NoteWritten(at, ttl int64) (written int64) {
 	o := c.op
 	written, known := o.kafkaPosition(c.cause)
-	if !known || !o.ctx.Timed || c.Carried() {
+	if !known || !c.cause.Written.Known() || c.Carried() {
 		return 0
 	}
 
@@ -35,7 +38,7 @@ func (c *Call) NoteWritten(at int64) (written int64) {
 	if max(written-at, at-written) <= sameTime {
 		written = at
 	}
-	o.noteLag(at, written)
+	o.noteLag(at, written, ttl)
 	if written == at {
 		return 0
 	}
@@ -44,10 +47,10 @@ func (c *Call) NoteWritten(at int64) (written int64) {
 
 // noteLag adds a record to the second generation. It ignores a Kafka timestamp in the future, for
 // which the group would stay until the wall clock gets there.
-func (o *Operator) noteLag(at, written int64) {
-	lag := queue.Lag{Millis: written - at, Until: written + o.ctx.Pace.TTL}
+func (o *Operator) noteLag(at, written, ttl int64) {
+	lag := queue.Lag{Millis: written - at, Until: written + ttl}
 	if newer := &o.lags[1]; written <= o.now+sameTime && newer.Max(lag) != *newer {
-		lag.Until += o.ctx.Pace.TTL / lagSteps
+		lag.Until += ttl / lagSteps
 		*newer = newer.Max(lag)
 	}
 }
@@ -62,7 +65,7 @@ func (o *Operator) kafkaProgress() int64 { return max(o.handled(), o.read.upTo) 
 func (o *Operator) assumeLags(watermark int64) {
 	if o.bothTimes && o.ctx.Timed && o.queue.Latest().Lags == [2]queue.Lag{} && watermark <= o.now+margin {
 		at := min(watermark, o.now)
-		o.noteLag(at, at)
+		o.noteLag(at, at, o.ctx.Pace.TTL)
 	}
 }
 

@@ -159,7 +159,7 @@ func (h *handler) process(c *keyed.Call, r *record.Record) (err error) {
 	c.NoteUse()
 	next := expiry.Use{Last: now}
 	if h.timers.Expires() && !h.onlyDurations { // the length of a range is no TTL
-		next = expiry.UseBy(c, now)
+		next = h.timers.UseBy(c, now)
 	}
 	if err := h.prepare(c, next); err != nil {
 		return err
