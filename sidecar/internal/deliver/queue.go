@@ -105,14 +105,17 @@ func (q *queue) apply(b destination.Batch, outcome destination.Outcome) (taken i
 	return taken
 }
 
-// drop removes the first n records.
+// drop removes the first n records. It keeps their array for the next ones, unless the queue is idle.
 func (q *queue) drop(n int) {
+	if len(q.records) == 0 {
+		q.records = nil
+		return
+	}
 	for i := 0; i < n && len(q.undecodable) > 0; i++ {
 		delete(q.undecodable, q.records[i].Offset)
 	}
 	q.bytes -= sizeOf(q.records[:n])
-	clear(q.records[:n])
-	q.records = q.records[n:]
+	q.records = slices.Delete(q.records, 0, n)
 }
 
 // add appends copies of the records of b.

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -19,6 +20,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/virtual"
+	"github.com/weirstream/weir/topology"
 )
 
 const tablePartitions = 3
@@ -292,4 +294,37 @@ func TestARefusedRecordBlocksOnlyItsPartition(t *testing.T) {
 		}
 		j.wantNotice(false)
 	})
+}
+
+func TestWhichTablesHaveOneWriter(t *testing.T) {
+	const sumsOfLegs = `{version: 1, job: j, sources: {s: {topic: s, format: json}},
+		operators: {legs: {from: s, flat_map: legs}, sums: {from: legs, key: k, aggregate: {n: sum(n)}, table: true}},
+		sinks: {o: {from: sums, topic: o, postgres: {url: 'postgres://localhost/db', table: sums, key: [k]}}}}`
+	for _, c := range []struct {
+		name         string
+		edit         []string
+		transactions int
+		// partitions is the number that the first of three subtasks delivers.
+		partitions int
+		nets       bool
+	}{
+		{"transient rows", nil, 2, 3, true},
+		{"true rows", []string{"from: legs", "from: s", "legs: {from: s, flat_map: legs}, ", ""}, 2, 3, false},
+		{"every update", []string{"topic: o", "topic: o, emit: every_update"}, 2, 1, false},
+		{"appends", []string{", table: true", "", ", key: [k]", ""}, 2, 1, false},
+		{"at least once", []string{"job: j", "job: j, checkpoint: {guarantee: at_least_once}"}, 0, 1, false},
+	} {
+		parsed, err := config.Parse("p.yaml", []byte(strings.NewReplacer(c.edit...).Replace(sumsOfLegs)), nil)
+		if err != nil {
+			t.Fatal(c.name, err)
+		}
+		s := &settings.Settings{Graph: parsed.Graph, Logger: slog.New(slog.DiscardHandler)}
+		s.Checkpoint.Transactions = c.transactions
+
+		r := NewGroup(s, nil, nil, topology.Partitions{"o": 3}, 3, []int{0}).readers[0]
+		nets := r.table != nil && envOf(s, nil, r.sink).NetChanges
+		if len(r.partitions) != c.partitions || nets != c.nets {
+			t.Errorf("%s: the subtask has %d partitions, and netting is %t", c.name, len(r.partitions), nets)
+		}
+	}
 }
