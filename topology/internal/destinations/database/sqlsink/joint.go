@@ -58,8 +58,12 @@ type part struct {
 	outcome   *destination.Outcome
 }
 
-// moves reports whether the transaction changes the partition's cursor.
-func (p *part) moves() bool { return len(p.given.Records) > 0 || p.given.Next.Offset != p.stored.taken }
+// moves reports whether the transaction changes the partition's cursor. In a recreated topic, it does so
+// even at the same offset.
+func (p *part) moves() bool {
+	next := p.given.Next
+	return len(p.given.Records) > 0 || next.Offset != p.stored.taken || next.TopicID != p.stored.TopicID
+}
 
 // positionAfter returns the position after the first n needed records.
 func (p *part) positionAfter(n int) record.Position {
@@ -222,7 +226,7 @@ func (x *jointWrite) prepare(ctx context.Context, p *part) (takesPart bool, _ er
 		}
 	}
 	if x.sink.netChanges && t.mayNet() && len(p.given.Undecodable) == 0 {
-		p.needed.Records = netted(p.given.Records, t.topic)
+		p.needed.Records = t.netted(p.given.Records)
 	}
 	return true, nil
 }

@@ -26,6 +26,10 @@ type jointDriver struct {
 
 func openJoint(t *testing.T, db anyDatabase, target sqltable.Spec) *jointDriver {
 	target.Key, target.Fields = fields(schema.Int, "id"), fields(schema.Int, "id", "n")
+	return openJointAs(t, db, target)
+}
+
+func openJointAs(t *testing.T, db anyDatabase, target sqltable.Spec) *jointDriver {
 	j := &jointDriver{t: t}
 	first := open(t, db.URL(), target)
 	for p := range int32(3) {
@@ -69,6 +73,9 @@ func (j *jointDriver) try() (destination.Result, error) {
 				j.t.Fatal(err)
 			}
 			d.at = at
+			if first.TopicID.Replaces(at.TopicID) { // as with --accept-loss
+				d.at = first
+			}
 		}
 		p := &d.writer.(*writer).parking
 		p.retried, p.nextRetry = time.Time{}, time.Time{}
@@ -127,6 +134,46 @@ func testJointNetChanges(t *testing.T, db anyDatabase) {
 	j.of[0].sink.netChanges = false
 	j.set(0, 1, 13, 14).writes()
 	wantRows(t, db, "SELECT n FROM seen WHERE id = 1 ORDER BY n", "12", "13", "14")
+}
+
+// The field n is declared, but a record may lack it. The column then keeps its value.
+func testJointPartialUpdate(t *testing.T, db anyDatabase) {
+	createNoted(db, "DEFAULT 0")
+	j := openJoint(t, db, sqltable.Spec{})
+	j.of[0].sink.target.Open = true
+	j.set(0, 1, 5).of[0].add("1", `{"id":1}`)
+	j.writes()
+	wantRows(t, db, allRows, "1|5")
+}
+
+// The key changes its spelling in one checkpoint, and its row changes in the next. A delete would reset
+// the column own.
+func testJointRespelledKey(t *testing.T, db anyDatabase) {
+	createNoted(db, "")
+	db.Query("ALTER TABLE t ADD own int DEFAULT 0")
+	j := openJointAs(t, db, sqltable.Spec{Key: fields(schema.String, "id"), Fields: fields(schema.Int, "n")})
+	d := j.of[0].add("070", `{"n":1}`)
+	j.writes()
+	db.Query("UPDATE t SET own = 9")
+
+	d.addProvisional("070", "out").add("70", `{"n":2}`).add("8", `{"n":1}`).addRepeated("070")
+	d.add("70", `{"n":3}`).add("8", `{"n":2}`)
+	j.writes()
+	wantRows(t, db, "SELECT id, n, own FROM t ORDER BY id", "8|2|0", "70|3|9")
+	wantRows(t, db, "SELECT n FROM seen WHERE id = 8", "2")
+}
+
+// A partition that keeps the ID of the former topic would halt at the next start.
+func testJointRecreatedTopic(t *testing.T, db anyDatabase) {
+	createNoted(db, "")
+	j := openJoint(t, db, sqltable.Spec{})
+	j.set(0, 1, 1, 2).writes()
+	for _, d := range j.of {
+		d.log, d.topicID = nil, record.TopicID{2}
+	}
+	j.restart().set(0, 1, 3).writes()
+	wantRows(t, db, allRows, "1|3")
+	wantRows(t, db, "SELECT DISTINCT topic_id FROM weir_offsets", fmt.Sprint(record.TopicID{2}))
 }
 
 // The rows swap their values by way of a third one. Each step waits for another partition.

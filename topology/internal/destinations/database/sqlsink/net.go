@@ -16,8 +16,12 @@ import (
 // does not if a constraint needs the steps, or if a record without a field keeps the value that an
 // earlier one has given to the column.
 func (t *table) mayNet() bool {
-	keepsValue := func(c column) bool { return t.target.Open && !c.always && !c.generated && !c.known }
-	return !t.needsSteps && !slices.ContainsFunc(t.columns, keepsValue)
+	for i, c := range t.columns {
+		if t.target.Open && !c.always && !c.generated && !slices.Contains(t.key, i) {
+			return false
+		}
+	}
+	return !t.needsSteps
 }
 
 // Net implements destination.JointWriter. It also nets the rows of a query without transient rows, if
@@ -25,7 +29,7 @@ func (t *table) mayNet() bool {
 func (j *jointWriter) Net(ctx context.Context, records []record.Record) ([]record.Record, error) {
 	err := j.sink.inspect(ctx, func(_ context.Context, _ *conn, t *table) error {
 		if t.mayNet() && (j.sink.netChanges || t.grouping == byKey) {
-			records = netted(records, t.topic)
+			records = t.netted(records)
 		}
 		return nil
 	})
@@ -34,18 +38,32 @@ func (j *jointWriter) Net(ctx context.Context, records []record.Record) ([]recor
 
 // netted returns records without the values that a later record of the same Kafka key replaces. It
 // keeps all tombstones: a delete resets the columns that the sink does not write, and respelled.go
-// needs the provisional ones.
-func netted(records []record.Record, topic string) []record.Record {
-	replaced := make(map[string]bool)
+// needs the provisional ones. It also keeps a value that protects its row from the repeated tombstone of
+// another spelling.
+func (t *table) netted(records []record.Record) []record.Record {
+	// Both maps have the index of the next such record that is kept, by Kafka key and by spellingGroup.
+	replacedAt, repeatedAt := map[string]int{}, map[string]int{}
+	var scratch batch
+	isProtecting := func(r *record.Record, until int) bool {
+		if len(repeatedAt) == 0 {
+			return false
+		}
+		at, isRepeated := repeatedAt[t.spellingGroup(&scratch, r.Key)]
+		return isRepeated && at < until
+	}
+
 	isNeedless, needless := make([]bool, len(records)), 0
 	for i := range slices.Backward(records) {
 		r := &records[i]
-		switch isReplaced := replaced[string(r.Key)]; {
-		case isReplaced && r.Value != nil:
+		switch at, isReplaced := replacedAt[string(r.Key)]; {
+		case isReplaced && r.Value != nil && !isProtecting(r, at):
 			isNeedless[i] = true
 			needless++
-		case !isReplaced && r.Key != nil && !deletion.IsProvisional(r, topic):
-			replaced[string(r.Key)] = true
+		case r.Key != nil && !deletion.IsProvisional(r, t.topic):
+			replacedAt[string(r.Key)] = i
+		}
+		if t.mergesKeys && deletion.IsRepeated(r, t.topic) {
+			repeatedAt[t.spellingGroup(&scratch, r.Key)] = i
 		}
 	}
 	if needless == 0 {
@@ -59,4 +77,14 @@ func netted(records []record.Record, topic string) []record.Record {
 		}
 	}
 	return kept
+}
+
+// spellingGroup returns a text that is equal for all spellings of a Kafka key. If only the database can
+// compare them, it is equal for all keys.
+func (t *table) spellingGroup(scratch *batch, key []byte) string {
+	if slices.ContainsFunc(t.key, func(i int) bool { return t.columns[i].mergesTexts }) {
+		return ""
+	}
+	row, _ := scratch.rowOf(t, key)
+	return row
 }
