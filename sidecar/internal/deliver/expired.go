@@ -34,6 +34,9 @@ func (e *expiredError) Error() string {
 
 // checkGap implements consumer.Options.Compacted.
 func (p *partition) checkGap(gap consumer.Gap) error {
+	if t := p.reader.table; t != nil && !gap.MayBeUnused {
+		t.hasGap.Store(true)
+	}
 	retention := p.reader.retention.Load()
 	if retention == nil || gap.Since.IsZero() || time.Since(gap.Since) <= *retention {
 		p.noteCompacted(gap.Offset)

@@ -45,9 +45,10 @@ type queue struct {
 	// others have stopped waiting for it since its last batch.
 	polled   time.Time
 	isAbsent bool
-	// isBlocked is true if an open transaction hides the next records, and isDecoding while those wait
-	// for the schema registry.
-	isBlocked, isDecoding bool
+	// blocked is the result of consumer.Lane.Blocked. It is zero unless an open transaction hides the next
+	// records. isDecoding is true while those wait for the schema registry.
+	blocked    time.Time
+	isDecoding bool
 }
 
 func (q *queue) isStuck() bool { return !q.retryAt.IsZero() }
@@ -129,7 +130,7 @@ func (q *queue) add(b destination.Batch) {
 		q.undecodable = map[int64]error{}
 	}
 	maps.Copy(q.undecodable, b.Undecodable)
-	q.polled, q.isAbsent, q.isBlocked, q.isDecoding = time.Now(), false, false, false
+	q.polled, q.isAbsent, q.blocked, q.isDecoding = time.Now(), false, time.Time{}, false
 }
 
 func sizeOf(records []record.Record) (bytes int) {
@@ -159,9 +160,9 @@ func (j *joint) read(ctx context.Context, q *queue, lane *consumer.Lane) error {
 			continue
 		}
 
-		isBlocked := !lane.Blocked(at).IsZero()
+		blocked := lane.Blocked(at)
 		j.mu.Lock()
-		q.isBlocked = isBlocked
+		q.blocked = blocked
 		j.mu.Unlock()
 		select {
 		case <-q.fetched:

@@ -14,11 +14,13 @@ import (
 //	The checkpoint exceeds the memory, even when netted   it is written in parts
 //	No checkpoint settles for unsettledPatience           records are written as they are read
 //	A partition cannot reach the cut                      the others go on without it
+//
+// Compaction leaves the early checkpoints of a backlog incomplete, so their cuts are skipped.
 
 const (
-	// unsettledPatience is how long records wait for a cut.
+	// unsettledPatience is how long the records of unsettled checkpoints wait for a cut.
 	unsettledPatience = 30 * time.Second
-	// absentPatience is how long a cut waits for a partition from which nothing can be read.
+	// absentPatience is how long records wait for another partition from which nothing can be read.
 	// blockedPatience replaces it behind an open transaction, which is usually that of another producer.
 	absentPatience, blockedPatience = 30 * time.Second, 5 * time.Second
 )
@@ -31,11 +33,11 @@ type releases struct {
 	// isAtCut is true if the last release was that cut. isTorn is true if it has left out some results
 	// of a checkpoint, other than those of a stuck partition.
 	isAtCut, isTorn bool
-	// awaitedSince is when the writer began to wait for the partitions to reach the next cut.
-	// cutlessSince is when records began to wait for a cut to be announced. Each may be zero.
-	awaitedSince, cutlessSince time.Time
-	// seen is the checkpoint of the last announcement that the writer has looked at.
-	seen record.CheckpointID
+	// awaitedSince is when records began to wait for other partitions to reach the next cut.
+	// unsettledSince is when records began to wait for a settled checkpoint. Each may be zero.
+	awaitedSince, unsettledSince time.Time
+	// compactedTo is the earliest cut at which the topic still has the rows of its checkpoint, or nil.
+	compactedTo []int64
 }
 
 // foreignMark is a position in a partition. The job's own records before it belong to the
@@ -52,7 +54,9 @@ func (j *joint) pendingIn(news *announcement) [][]int64 {
 	if news == nil {
 		return nil
 	}
-	i := slices.IndexFunc(news.Ends, func(cut []int64) bool { return !j.hasCut || exceeds(cut, j.cut) })
+	i := slices.IndexFunc(news.Ends, func(cut []int64) bool {
+		return (!j.hasCut || exceeds(cut, j.cut)) && !exceeds(j.compactedTo, cut)
+	})
 	if i < 0 {
 		return nil
 	}
@@ -91,12 +95,16 @@ func (j *joint) releaseWhole() (cut []int64, isFull bool) {
 	if news == nil || slices.ContainsFunc(j.queues, isWriting) {
 		return nil, false
 	}
-	if news.checkpoint != j.seen && !news.Unsettled {
-		j.cutlessSince = time.Time{}
+	if !news.Unsettled {
+		j.unsettledSince = time.Time{}
 	}
-	j.seen = news.checkpoint
+	// The record that has replaced a removed one may belong to any checkpoint so far.
+	if len(news.Ends) > 0 && j.hasGap.Swap(false) {
+		j.compactedTo = news.Ends[len(news.Ends)-1]
+	}
 
 	if cuts := j.pendingIn(news); cuts != nil {
+		j.markAbsent(cuts[0])
 		n := j.reachedCuts(cuts)
 		if n == 0 {
 			return cuts[0], j.usedBytes() >= j.maxBytes
@@ -113,14 +121,11 @@ func (j *joint) releaseWhole() (cut []int64, isFull bool) {
 // reachedCuts returns how many of the first cuts the next transaction covers. In a backlog it takes
 // several small checkpoints, to save round trips.
 func (j *joint) reachedCuts(cuts [][]int64) (n int) {
-	if j.awaitedSince.IsZero() {
-		j.awaitedSince = time.Now()
-	}
 	for ; n < len(cuts); n++ {
 		records := 0
 		for _, q := range j.queues {
 			end := endIn(cuts[n], q.number)
-			if q.next.Offset < end && j.waitsFor(q) {
+			if q.next.Offset < end && !q.isStuck() && !q.isAbsent {
 				return n
 			}
 			records += len(q.before(end))
@@ -132,22 +137,37 @@ func (j *joint) reachedCuts(cuts [][]int64) (n int) {
 	return n
 }
 
-// waitsFor reports whether a cut waits for a partition that has not reached it. It marks the partition
-// as absent once it has waited too long.
-func (j *joint) waitsFor(q *queue) bool {
-	if len(q.records) > 0 && j.usedBytes() >= j.maxBytes { // it is not allowed to read
-		q.polled = time.Now()
+// markAbsent marks the partitions that have kept the records of others waiting at a cut for too long.
+// While no other partition could go on, leaving one out would gain nothing.
+func (j *joint) markAbsent(cut []int64) {
+	hasReached := func(q *queue) bool { return q.next.Offset >= endIn(cut, q.number) }
+	isDelayed := func(q *queue) bool { return hasReached(q) && q.holdsBack() && !q.isStuck() }
+	if !slices.ContainsFunc(j.queues, isDelayed) {
+		j.awaitedSince = time.Time{}
+		return
 	}
-	patience := absentPatience
-	if q.isBlocked {
-		patience = blockedPatience
+	if j.awaitedSince.IsZero() {
+		j.awaitedSince = time.Now()
 	}
-	q.isAbsent = q.isAbsent || min(time.Since(j.awaitedSince), time.Since(q.polled)) >= patience
-	return !q.isStuck() && !q.isAbsent
+
+	isFull := j.usedBytes() >= j.maxBytes
+	for _, q := range j.queues {
+		if isFull && len(q.records) > 0 { // it is not allowed to read
+			q.polled = time.Now()
+		}
+		// A fetch before the wait has usually ended at the job's own transaction.
+		patience := absentPatience
+		if q.blocked.After(j.awaitedSince) {
+			patience = blockedPatience
+		}
+		if !hasReached(q) && min(time.Since(j.awaitedSince), time.Since(q.polled)) >= patience {
+			q.isAbsent = true
+		}
+	}
 }
 
 func (j *joint) releaseCut(cut []int64) {
-	j.releases = releases{cut: cut, hasCut: true, isAtCut: true, seen: j.seen}
+	j.releases = releases{cut: cut, hasCut: true, isAtCut: true}
 	for _, q := range j.queues {
 		end := endIn(cut, q.number)
 		q.released = max(q.released, end)
@@ -169,20 +189,16 @@ func (j *joint) releasePart(end func(*queue) int64) {
 func (j *joint) releaseBeyondCuts(news *announcement) {
 	switch {
 	case !slices.ContainsFunc(j.queues, (*queue).holdsBack):
-		return
 	case j.isLast:
 		j.giveUp()
-		return
-	case j.cutlessSince.IsZero():
-		j.cutlessSince = time.Now()
-	case time.Since(j.cutlessSince) >= unsettledPatience:
-		j.releasePart(func(q *queue) int64 { return q.next.Offset })
-		return
-	}
-	for _, q := range j.queues {
-		if q.holdsBack() && !news.Unsettled {
+	case !news.Unsettled:
+		for _, q := range j.queues {
 			j.releaseForeign(q, news.checkpoint)
 		}
+	case j.unsettledSince.IsZero():
+		j.unsettledSince = time.Now()
+	case time.Since(j.unsettledSince) >= unsettledPatience:
+		j.releasePart(func(q *queue) int64 { return q.next.Offset })
 	}
 }
 
@@ -195,10 +211,14 @@ func (j *joint) releaseForeign(q *queue, n record.CheckpointID) {
 	if n > q.foreign.snapshot {
 		q.released = max(q.released, q.foreign.offset)
 	}
-	if q.holdsBack() && q.foreign.offset <= q.released {
-		q.foreign = foreignMark{q.next.Offset, j.snapshot()}
+	if !q.holdsBack() {
+		return
 	}
-	if q.holdsBack() && n >= q.foreign.snapshot {
+	// The mark leaves out the transaction marker, so that the cut of the job's own records passes it.
+	if q.foreign.offset <= q.released {
+		q.foreign = foreignMark{q.records[len(q.records)-1].Offset + 1, j.snapshot()}
+	}
+	if n >= q.foreign.snapshot {
 		signal(j.wantsCommit)
 	}
 }

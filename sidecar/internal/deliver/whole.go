@@ -27,6 +27,8 @@ type table struct {
 	writer destination.JointWriter
 	// announced is nil until the coordinator has sent the first cuts.
 	announced atomic.Pointer[announcement]
+	// hasGap is true if the consumer has passed compacted records since the writer last looked.
+	hasGap atomic.Bool
 	// wake has an element when there are new cuts or new records.
 	wake chan struct{}
 	// snapshot returns a checkpoint that includes every result which the reader has fetched. wantsCommit

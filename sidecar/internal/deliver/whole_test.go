@@ -100,8 +100,14 @@ type tableJob struct {
 }
 
 func startTableJob(t *testing.T, maxBytes int) *tableJob {
+	j := newTableJob(t, maxBytes)
+	j.startReader()
+	return j
+}
+
+func newTableJob(t *testing.T, maxBytes int) *tableJob {
 	f := kafkatest.Fake(t)
-	f.CreateExactTopic("out", tablePartitions)
+	f.CreateExactTopic("out", tablePartitions, "cleanup.policy=compact")
 	j := &tableJob{
 		t: t, kafka: f, producer: f.Transactional("job"), random: rand.New(rand.NewPCG(1, 2)),
 		group: &Group{acknowledged: make(chan struct{}, 1)}, db: &memoryTable{rows: map[string]string{}},
@@ -127,11 +133,13 @@ func startTableJob(t *testing.T, maxBytes int) *tableJob {
 	j.group.readers = []*reader{r}
 	j.group.OnSplit(func(string, int64) { signal(j.split) })
 	j.commit(true)
-
-	var running sync.WaitGroup
-	t.Cleanup(running.Wait)
-	running.Go(func() { r.run(t.Context(), t.Context()) })
 	return j
+}
+
+func (j *tableJob) startReader() {
+	var running sync.WaitGroup
+	j.t.Cleanup(running.Wait)
+	running.Go(func() { j.group.readers[0].run(j.t.Context(), j.t.Context()) })
 }
 
 // updates returns n new values for some of the given number of keys.
@@ -157,11 +165,10 @@ func (j *tableJob) commit(isSettled bool, records ...kafkatest.Record) {
 	}
 	if len(records) > 0 {
 		j.producer.Begin().Write("out", records...).Commit()
-		for p, offsets := range j.kafka.Offsets("out") {
-			ends[p] = offsets.High
-		}
 	}
+	offsets := j.kafka.Offsets("out")
 	for _, r := range records {
+		ends[r.Partition] = offsets[r.Partition].High - 1 // the offset of the marker
 		j.rows[string(r.Key)] = string(r.Value)
 	}
 	if isSettled {

@@ -16,7 +16,10 @@ func DeliversWhole(g *dag.Graph, topic string) bool {
 	writers := writersOf(g, topic)
 	upserts := func(k *dag.SinkNode) bool { return dag.WritesDatabase(k) && dag.TargetOf(k).Keyed }
 	asksForAll := func(k *dag.SinkNode) bool { return k.Encoding.EveryUpdate }
-	return !g.EveryUpdate && slices.ContainsFunc(writers, upserts) && !slices.ContainsFunc(writers, asksForAll)
+	// A checkpoint does not record where it ends in a topic to which a sink appends.
+	appends := func(k *dag.SinkNode) bool { return k.Topic != topic || !g.IsReadAsRows(k) }
+	return !g.EveryUpdate && slices.ContainsFunc(writers, upserts) &&
+		!slices.ContainsFunc(writers, asksForAll) && !slices.ContainsFunc(writers, appends)
 }
 
 // NetsAtTable reports whether k would write net changes if its topic fed no database.
