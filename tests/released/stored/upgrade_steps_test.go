@@ -29,7 +29,9 @@ func TestAJobThatWouldBeginToWaitNeedsAChoice(t *testing.T) {
 	f.Files[f.Job] = idleTimeout.ReplaceAll(f.Files[f.Job], nil)
 
 	withReplay(t, f, nil, func(r *replay) {
-		for _, command := range [][]string{{"run", "--http-listen"}, {"upgrade", "--dry-run", "--address"}} {
+		for _, command := range [][]string{
+			{"run", "--http-listen"}, {"upgrade", "--dry-run", "--address"}, {"rebuild", "--dry-run", "--address"},
+		} {
 			p := startProgram(r.t, append(command, listenAddress(0), r.file))
 			err := p.wait()
 			_, refusal, _ := strings.Cut(p.output.String(), "the job needs a choice")

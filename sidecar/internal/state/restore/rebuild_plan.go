@@ -105,6 +105,11 @@ func (p rebuildPlanner) job(l Layout) *repair.Job {
 // checkpoint, from which that state comes. It then has the same order of joins, timestamp precision
 // and number of key groups.
 func (p rebuildPlanner) plan(ctx context.Context, request *checkpoint.Rebuild) (plan plannedRebuild, err error) {
+	// A rebuild may be the first run of this release, and need not restore the last checkpoint.
+	if err := stored.CheckWaits(p.settings, stored.Checkpoint{Manifest: p.last}); err != nil {
+		return plannedRebuild{}, err
+	}
+
 	plan.catalog, plan.late = p.catalog, request.Late
 	var from *checkpoint.Savepoint
 	var state stored.State = stored.Checkpoint{Manifest: new(checkpoint.Manifest)} // that of a new job
