@@ -36,6 +36,8 @@ func TestValidationSaysOnceWhichQueriesWaitForAQuietTable(t *testing.T) {
 		script = `SET 'pipeline.name' = 'j'; SET 'table.exec.state.ttl' = '1h'; %s
 CREATE TABLE a (id INT, ts TIMESTAMP(3), WATERMARK FOR ts AS ts) WITH ('connector' = 'kafka', 'topic' = 'a', 'format' = 'json');
 CREATE TABLE again WITH ('connector' = 'kafka') LIKE a;
+CREATE TABLE shipped (id INT, sent TIMESTAMP(3), ts AS sent, WATERMARK FOR ts AS ts)
+  WITH ('connector' = 'kafka', 'topic' = 'a', 'format' = 'json');
 CREATE TABLE b WITH ('topic' = 'b') LIKE a;
 CREATE TABLE rates (id INT PRIMARY KEY NOT ENFORCED, ts TIMESTAMP(3), WATERMARK FOR ts AS ts)
   WITH ('connector' = 'upsert-kafka', 'topic' = 'rates', 'key.format' = 'json', 'value.format' = 'json'%s);
@@ -61,11 +63,14 @@ INSERT INTO x %s;`
 		{query: temporal, settings: "SET 'table.exec.source.idle-timeout' = '0';"},
 		{query: strings.Replace(temporal, "OF a.ts", "OF PROCTIME()", 1)},
 		{query: fmt.Sprintf(interval, "again")},
+		{query: fmt.Sprintf(interval, "shipped"), want: "while a or shipped is quiet"},
 		{query: strings.Replace(fmt.Sprintf(window, "both_now"), "ts", "pt", 1)},
 		{query: regular},
 		{query: regular + "; INSERT INTO y " + fmt.Sprintf(window, "a")},
 		{query: "SELECT a.id FROM a JOIN rates r ON a.id = r.id"},
 		{query: "SELECT COUNT(*) FROM ab GROUP BY id"},
+		{query: "SELECT id FROM ab WHERE ts > CURRENT_WATERMARK(ts)"},
+		{query: regular + " AND b.ts <= a.ts", settings: "SET 'weir.bounded_joins' = 'true';", want: "while a or b is"},
 	} {
 		got := waitsOf(t, "job.sql", fmt.Sprintf(script, c.settings, c.options, c.query))
 		expectWaits(t, c.settings+c.options+c.query, got, c.want)
@@ -94,5 +99,24 @@ operators: {op: {`+operator+`}}
 sinks: {out: {from: op, topic: out}}
 `)
 		expectWaits(t, operator, got, want)
+	}
+}
+
+// Without the join, the two tables would not meet.
+func TestATableWhoseWatermarkAQueryReadsFollowsNoOther(t *testing.T) {
+	c, err := Parse("job.sql", []byte(`SET 'pipeline.name' = 'j'; SET 'table.exec.state.ttl' = '1h';
+CREATE TABLE a (id INT, ts TIMESTAMP(3), WATERMARK FOR ts AS ts)
+  WITH ('connector' = 'kafka', 'topic' = 'a', 'format' = 'json');
+CREATE TABLE b WITH ('topic' = 'b') LIKE a;
+CREATE TABLE x (id INT) WITH ('connector' = 'kafka', 'topic' = 'x', 'format' = 'json');
+INSERT INTO x SELECT id FROM a WHERE ts > CURRENT_WATERMARK(ts);
+INSERT INTO x SELECT a.id FROM a JOIN b ON a.id = b.id;`), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, s := range c.Graph.Sources {
+		if s.Time.FollowTable != (s.Topic == "a") {
+			t.Errorf("%s follows only its own partitions: %t", s.Name, s.Time.FollowTable)
+		}
 	}
 }

@@ -62,8 +62,19 @@ func enumerate(words []string, conjunction string) string {
 // WaitsFor returns the sources for which a step waits while they are quiet and its other sources go on.
 func (p *Plan) WaitsFor(step int) []string {
 	st, rules := &p.Steps[step], p.inner().KeyRules()
-	if rules == nil || st.Role != dag.RoleVerb {
+	if rules == nil || st.Owner.Kind != dag.OperatorOwner {
 		return nil
 	}
-	return rules.Graph.Operator(st.Owner.Name).WaitsFor
+
+	// One step stands for the operator: the verb if it has state and gets watermarks, or else the stage that sorts.
+	o, waiting := rules.Graph.Operator(st.Owner.Name), dag.RoleVerb
+	if !o.ByKey() {
+		waiting = dag.RoleRows
+	} else if !o.UsesWatermarks() || !o.Keyed {
+		waiting = dag.RoleOrder
+	}
+	if st.Role != waiting {
+		return nil
+	}
+	return o.WaitsFor
 }

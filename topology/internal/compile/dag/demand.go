@@ -79,12 +79,12 @@ func (g *Graph) Complete() {
 		}
 	}
 	// The order matters. placeOrder needs all stages, findOrderings and borrowRows need its result,
-	// and findMoves needs the orderings.
+	// and findTableWaits and findMoves need the orderings.
 	g.addSortingStages()
 	g.findNeededColumns()
 	g.placeOrder()
-	g.findTableWaits()
 	g.findOrderings()
+	g.findTableWaits()
 	g.borrowRows()
 	g.findMoves()
 	g.findReplacements()

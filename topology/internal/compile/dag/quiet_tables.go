@@ -16,27 +16,67 @@ import (
 // quiet, so that a job which sorts only for a TTL never waits.
 
 // findTableWaits sets Timing.FollowTable, Timing.HoldsFront and OperatorNode.WaitsFor. It needs the
-// results of placeOrder.
+// results of findOrderings.
 func (g *Graph) findTableWaits() {
+	clocks := g.findClocks()
 	for i := range g.Operators {
 		o := &g.Operators[i]
-		if !o.needsEventTime() {
-			continue
-		}
+		g.stopFollowing(o, clocks.ofInput(o))
+	}
 
-		inputs := g.growingSources(g.Merged(o.timeInputs()).Sources)
-		for _, s := range inputs {
-			// A source that reaches o alone may still meet another one in a step with a TTL, and
-			// following that one would make its records late for o.
-			if !s.Time.StatesFollow && g.hasOtherTimedSource(s) {
-				s.Time.FollowTable = true
-			}
-			if s.Time.FollowTable && slices.ContainsFunc(inputs, s.readsOtherTopic) {
-				o.WaitsFor = AppendNew(o.WaitsFor, s.Name)
-				s.Time.HoldsFront = s.Time.HoldsFront || o.isFlexible()
-			}
+	// The first loop has settled which sources follow no other.
+	awaited := map[string][]string{}
+	for i := range g.Operators {
+		o := &g.Operators[i]
+		// The records of a sole input may all have waited before, so that o adds no wait to name.
+		if inputs := o.timeInputs(); len(inputs) == 1 {
+			awaited[o.Name] = awaited[inputs[0]]
+		}
+		o.WaitsFor = g.awaitedSources(o, clocks.ofInput(o), awaited[o.Name])
+		awaited[o.Name] = Union(awaited[o.Name], o.WaitsFor)
+	}
+}
+
+// stopFollowing keeps the sources of o from following other sources, if that could change its results.
+func (g *Graph) stopFollowing(o *OperatorNode, in clock) {
+	if !o.needsEventTime() && !o.readsWatermark() {
+		return
+	}
+
+	inputs := g.growingSources(in.sources)
+	for _, s := range inputs {
+		// A source that reaches o alone may still meet another one in a step with a TTL, and
+		// following that one would make its records late for o.
+		if !s.Time.StatesFollow && g.hasOtherTimedSource(s) {
+			s.Time.FollowTable = true
+		}
+		goesByFront := o.needsEventTime() && o.isFlexible() && !slices.Contains(in.held, s.Name)
+		if goesByFront && s.holdsBack(inputs) {
+			s.Time.HoldsFront = true
 		}
 	}
+}
+
+// awaitedSources returns the sources for which o waits while they are quiet. before lists those for
+// which all its input has waited already.
+//
+// A source has one watermark for all its readers. So an operator that only sorts waits too, if a
+// window elsewhere keeps the source from following others. It does not wait if it can use the front.
+func (g *Graph) awaitedSources(o *OperatorNode, in clock, before []string) (names []string) {
+	inputs := g.growingSources(in.sources)
+	for _, s := range inputs {
+		lacksFront := !o.isFlexible() || s.Time.HoldsFront || slices.Contains(in.held, s.Name)
+		sortsFor := o.sortsByTime() && lacksFront && !slices.Contains(before, s.Name)
+		if s.holdsBack(inputs) && (o.needsEventTime() || sortsFor) {
+			names = append(names, s.Name)
+		}
+	}
+	return names
+}
+
+// holdsBack reports whether the watermark of s can stand still while one of the others advances.
+func (s *SourceNode) holdsBack(others []*SourceNode) bool {
+	return s.Time.FollowTable && slices.ContainsFunc(others, s.hasOtherTimes)
 }
 
 // growingSources returns those of the named sources that have event time, and can get further
@@ -56,10 +96,27 @@ func (g *Graph) hasOtherTimedSource(s *SourceNode) bool {
 	})
 }
 
-// readsOtherTopic reports whether other can get records while s is quiet. Two declarations of one
-// topic are quiet together.
-func (s *SourceNode) readsOtherTopic(other *SourceNode) bool {
-	return other != s && (s.Topic == "" || other.Topic != s.Topic)
+// hasOtherTimes reports whether other can get event times while s gets none. Two declarations of one
+// topic are quiet together if they read the same time.
+func (s *SourceNode) hasOtherTimes(other *SourceNode) bool {
+	return other != s && (s.Topic == "" || other.Topic != s.Topic || other.timeText() != s.timeText())
+}
+
+// timeText returns time.from and its unit, or "" for the Kafka timestamp.
+func (s *SourceNode) timeText() string {
+	if p := s.Extraction.Program; p != nil {
+		return p.Source() + " " + s.Extraction.Unit
+	}
+	return ""
+}
+
+// sortsByTime reports whether the verb of o or its stage Rows makes live records wait.
+func (o *OperatorNode) sortsByTime() bool { return o.FollowsTime() || o.Ordering.Rows.Sorts }
+
+// readsWatermark reports whether o computes CURRENT_WATERMARK, for which no record waits.
+func (o *OperatorNode) readsWatermark() bool {
+	n := o.Compiled.Traits.Nondeterminism
+	return n != nil && n.Kind == "current_watermark"
 }
 
 // isFlexible reports whether o can take a record of any time.
