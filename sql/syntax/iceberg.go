@@ -21,48 +21,50 @@ type Stored struct {
 
 func (s *Stored) nameAt(at Pos) Name { return Name{Pos: at, Text: s.Database + "-" + s.Table} }
 
-// lake is an Iceberg catalog.
-type lake struct {
+// icebergCatalog is a catalog that the script has created with the type iceberg.
+type icebergCatalog struct {
 	options []Option
-	// tables has the tables that the script has declared there, by storedKey.
+	// tables has the tables that the script has declared there, by icebergKey.
 	tables map[string]*Stored
 }
 
-func storedKey(d database, name Name) string { return d.name + "-" + strings.ToLower(name.Text) }
+func icebergKey(d database, name Name) string { return d.name + "-" + strings.ToLower(name.Text) }
 
-func (n *namespace) isLake(d database) bool { return n.lakes[d.catalog] != nil }
+func (n *namespace) isIceberg(d database) bool { return n.icebergCatalogs[d.catalog] != nil }
 
-// isOutsideLake reports whether a name in d is not that of an Iceberg table. In an Iceberg catalog,
-// that holds for views, for temporary tables and for tables with a connector.
-func (n *namespace) isOutsideLake(d database, name Name) bool {
-	return !n.isLake(d) || n.homes[strings.ToLower(name.Text)] == d
+// isOutsideIceberg reports whether a name in d is not that of an Iceberg table. In an Iceberg
+// catalog, that holds for views, for temporary tables and for tables with a connector.
+func (n *namespace) isOutsideIceberg(d database, name Name) bool {
+	return !n.isIceberg(d) || n.databaseOf[strings.ToLower(name.Text)] == d
 }
 
-// stored returns the Iceberg table that the script has declared with a name, or nil.
-func (n *namespace) stored(d database, name Name) *Stored {
-	if n.isOutsideLake(d, name) {
+// declaredIcebergTable returns the Iceberg table that the script has declared with a name, or nil.
+func (n *namespace) declaredIcebergTable(d database, name Name) *Stored {
+	if n.isOutsideIceberg(d, name) {
 		return nil
 	}
-	return n.lakes[d.catalog].tables[storedKey(d, name)]
+	return n.icebergCatalogs[d.catalog].tables[icebergKey(d, name)]
 }
 
-// place returns the place of a table in d, which must belong to an Iceberg catalog.
-func (n *namespace) place(d database, name Name) *Stored {
-	return &Stored{Catalog: n.lakes[d.catalog].options, Database: cmp.Or(n.spellings[d], d.name), Table: name.Text}
+// icebergLocation returns the place of a table in d, which must belong to an Iceberg catalog.
+func (n *namespace) icebergLocation(d database, name Name) *Stored {
+	catalog := n.icebergCatalogs[d.catalog]
+	return &Stored{Catalog: catalog.options, Database: cmp.Or(n.spellings[d], d.name), Table: name.Text}
 }
 
-// store declares an Iceberg table.
-func (p *parser) store(d database, name Name) *Stored {
+// declareIcebergTable records a table of an Iceberg catalog, and fails if its name is taken.
+func (p *parser) declareIcebergTable(d database, name Name) *Stored {
 	n := &p.namespace
-	stored := n.place(d, name)
+	stored := n.icebergLocation(d, name)
 	id := stored.nameAt(name.Pos).Text
-	if home, known := n.homes[strings.ToLower(id)]; known && home != d || n.isOutsideLake(d, name) {
+	declaredIn, known := n.databaseOf[strings.ToLower(id)]
+	if known && declaredIn != d || n.isOutsideIceberg(d, name) {
 		p.fail(name.Pos, "the script has another table called %s; declare one of them under another name, "+
 			"with 'connector' = 'iceberg' and 'catalog-table'", name.Text)
 	}
 
-	n.homes[strings.ToLower(id)] = d
-	n.lakes[d.catalog].tables[storedKey(d, name)] = stored
+	n.databaseOf[strings.ToLower(id)] = d
+	n.icebergCatalogs[d.catalog].tables[icebergKey(d, name)] = stored
 	return stored
 }
 
@@ -70,10 +72,10 @@ func (p *parser) store(d database, name Name) *Stored {
 // table that exists.
 func (p *parser) targetName() Name {
 	d, name := p.qualifiedName()
-	if p.namespace.isOutsideLake(d, name) {
+	if p.namespace.isOutsideIceberg(d, name) {
 		return p.bareName(d, name)
 	}
-	if stored := p.namespace.stored(d, name); stored != nil {
+	if stored := p.namespace.declaredIcebergTable(d, name); stored != nil {
 		return stored.nameAt(name.Pos)
 	}
 	p.fail(name.Pos, "the script does not declare %s in the catalog %s; list its columns in "+
@@ -84,10 +86,10 @@ func (p *parser) targetName() Name {
 // droppedName is tableName for DROP TABLE, which may precede the declaration of an Iceberg table.
 func (p *parser) droppedName() Name {
 	d, name := p.qualifiedName()
-	if p.namespace.isOutsideLake(d, name) {
+	if p.namespace.isOutsideIceberg(d, name) {
 		return p.bareName(d, name)
 	}
-	return cmp.Or(p.namespace.stored(d, name), p.namespace.place(d, name)).nameAt(name.Pos)
+	return cmp.Or(p.namespace.declaredIcebergTable(d, name), p.namespace.icebergLocation(d, name)).nameAt(name.Pos)
 }
 
 // optionOf returns the last option with a key, and reports whether there is one.

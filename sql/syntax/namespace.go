@@ -28,19 +28,19 @@ type namespace struct {
 	// defaults has the default database of each catalog.
 	defaults  map[string]string
 	databases map[database]bool
-	// homes has the database of each table and view that the script has named.
-	homes map[string]database
+	// databaseOf has the database of each table and view that the script has named.
+	databaseOf map[string]database
 	// spellings has the name of each database as the script has first written it.
 	spellings map[database]string
-	// lakes has the Iceberg catalogs by name; see iceberg.go.
-	lakes map[string]*lake
+	// icebergCatalogs has the Iceberg catalogs by name; see iceberg.go.
+	icebergCatalogs map[string]*icebergCatalog
 }
 
 func newNamespace() namespace {
 	n := namespace{
 		current:  database{defaultCatalog, defaultDatabase},
-		defaults: map[string]string{}, databases: map[database]bool{}, homes: map[string]database{},
-		spellings: map[database]string{}, lakes: map[string]*lake{},
+		defaults: map[string]string{}, databases: map[database]bool{}, databaseOf: map[string]database{},
+		spellings: map[database]string{}, icebergCatalogs: map[string]*icebergCatalog{},
 	}
 	n.addCatalog(n.current)
 	return n
@@ -76,11 +76,11 @@ func (p *parser) createCatalog() {
 	case kind.Value != "iceberg":
 		p.err = unsupported(at, "CREATE CATALOG "+catalogKind(kind.Value),
 			"remove it, and declare each topic with CREATE TABLE; for Iceberg tables, use 'type' = 'iceberg'")
-	case exists && n.lakes[name] == nil:
+	case exists && n.icebergCatalogs[name] == nil:
 		p.fail(at, "the script has used the catalog %s already; create it first, or choose another name", name)
 	case !exists:
 		p.err = CheckIcebergCatalog(at, options)
-		n.lakes[name] = &lake{options: options, tables: map[string]*Stored{}}
+		n.icebergCatalogs[name] = &icebergCatalog{options: options, tables: map[string]*Stored{}}
 	}
 
 	first, _ := optionOf(options, "default-database")
@@ -136,7 +136,7 @@ func (p *parser) qualifiers() database {
 
 	// An Iceberg catalog may have databases that the script has not created.
 	next := database{d.catalog, p.qualifier()}
-	if next.name != "" && (n.databases[next] || n.lakes[d.catalog] != nil) {
+	if next.name != "" && (n.databases[next] || n.icebergCatalogs[d.catalog] != nil) {
 		d = n.named(d.catalog, p.peek(0).text)
 		p.at += 2
 	}
@@ -161,7 +161,7 @@ func (p *parser) qualifiedName() (database, Name) {
 // tableName reads a qualified name, and returns the name by which the checker knows the table.
 func (p *parser) tableName() Name {
 	d, name := p.qualifiedName()
-	if stored := p.namespace.stored(d, name); stored != nil {
+	if stored := p.namespace.declaredIcebergTable(d, name); stored != nil {
 		return stored.nameAt(name.Pos)
 	}
 	return p.bareName(d, name)
@@ -170,11 +170,11 @@ func (p *parser) tableName() Name {
 // bareName returns name, after making sure that it belongs to no other database than d.
 func (p *parser) bareName(d database, name Name) Name {
 	folded := strings.ToLower(name.Text)
-	if home, known := p.namespace.homes[folded]; known && home != d {
+	if declaredIn, known := p.namespace.databaseOf[folded]; known && declaredIn != d {
 		p.fail(name.Pos, "%s belongs to the database %s; write %[2]s.%[1]s, or give a second table another name",
-			name.Text, home.in(p.namespace.current.catalog))
+			name.Text, declaredIn.in(p.namespace.current.catalog))
 	}
 
-	p.namespace.homes[folded] = d
+	p.namespace.databaseOf[folded] = d
 	return name
 }

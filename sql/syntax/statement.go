@@ -227,10 +227,10 @@ func (p *parser) createTable(isTemporary bool) *CreateTable {
 	p.distribution(t)
 	t.Options = p.withOptions()
 
-	if _, hasConnector := optionOf(t.Options, "connector"); isTemporary || hasConnector || !p.namespace.isLake(d) {
+	if _, hasConnector := optionOf(t.Options, "connector"); isTemporary || hasConnector || !p.namespace.isIceberg(d) {
 		t.Name = p.bareName(d, name)
 	} else {
-		t.Stored = p.store(d, name)
+		t.Stored = p.declareIcebergTable(d, name)
 		t.Name = t.Stored.nameAt(name.Pos)
 	}
 

@@ -160,10 +160,10 @@ func (c *Client) fetch(ctx context.Context) (*oauth2.Token, error) {
 			c.accepted.Store(int32(s))
 			return token, nil
 		}
-		if failure == nil || err.certainty > failure.certainty {
+		if failure == nil || err.doubt < failure.doubt {
 			failure = err
 		}
-		if failure.certainty == certain {
+		if failure.doubt == certain {
 			break
 		}
 	}

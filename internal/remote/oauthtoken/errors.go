@@ -29,7 +29,7 @@ type Error struct {
 	from, what, advice string
 	// cause is the error of the connection, or nil.
 	cause      error
-	certainty  certainty
+	doubt      doubt
 	retryAfter time.Duration
 }
 
@@ -41,17 +41,21 @@ func (e *Error) Error() string {
 // Unwrap returns the error of the connection, or nil.
 func (e *Error) Unwrap() error { return e.cause }
 
-// certainty orders the failures of the styles of one fetch. An endpoint that gets the credentials in
-// a style that it does not take answers vaguely, or says that they are wrong. So the failure with the
-// highest certainty is reported, and one that is certain makes further styles needless.
-type certainty int
+// doubt tells how likely a failure is to hide the real cause. One fetch may send the credentials in
+// several styles. An endpoint that does not take a style answers vaguely, or says that the
+// credentials are wrong. So the failure with the least doubt is reported, and one that is certain
+// makes further styles needless.
+type doubt int
 
 const (
-	vague certainty = iota - 3
-	blamesClient
-	// crashed is the status 500. It outranks blamesClient, so that an outage never blames the secret.
+	// certain is a failure that does not depend on the style, such as a wrong URL.
+	certain doubt = iota
+	// crashed is the status 500. It precedes blamesClient, so that an outage never blames the secret.
 	crashed
-	certain
+	// blamesClient is a refusal of the credentials.
+	blamesClient
+	// vague is a refusal that names no known cause.
+	vague
 )
 
 // After the status 429, the next request waits for the response's Retry-After, within these limits.
@@ -82,7 +86,7 @@ func (o *Options) explain(err error, secrets []string) *Error {
 		e.what, e.cause = excerpt.Of(connection.Err.Error(), secrets), connection.Err
 		e.advice = o.adviseOnConnection(connection.Err)
 	default:
-		e.what, e.certainty = "the response has no token", crashed
+		e.what, e.doubt = "the response has no token", crashed
 		e.advice = "if this lasts, check " + o.Keys.URL + " and any proxy in front of the endpoint"
 	}
 	return e
@@ -135,15 +139,15 @@ func (o *Options) classify(e *Error, response *http.Response, code string) {
 		isAmong(code, outageCodes):
 		e.advice = "the token endpoint is unavailable"
 		if status == http.StatusInternalServerError {
-			e.certainty = crashed
+			e.doubt = crashed
 		}
 	default:
 		e.Refused = true
-		e.advice, e.certainty = o.adviseOnRefusal(status, code)
+		e.advice, e.doubt = o.adviseOnRefusal(status, code)
 	}
 }
 
-func (o *Options) adviseOnRefusal(status int, code string) (string, certainty) {
+func (o *Options) adviseOnRefusal(status int, code string) (string, doubt) {
 	keys := &o.Keys
 	switch {
 	case code == "invalid_scope":

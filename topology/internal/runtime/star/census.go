@@ -5,10 +5,13 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// In a chain, a fact ends at the inner join that drops it. In a star it has asked the later joins
-// too, so home stores it with their columns, and rewrites it whenever one of those changes. Stopping
-// it earlier would need a way back from home to the joins, to ask them once its match arrives. So a
-// star that drops most facts is unfolded instead (unfold.go), and this file recognizes one.
+// This file recognizes a star that wastes work. In orders JOIN customers JOIN products, each order
+// is a fact, and home is the step that combines it with its matches and stores the result; see
+// doc.go. Suppose that most orders have no customer. In a chain of separate joins, such an order
+// ends at the first inner join. In a star it is looked up in the products too, so home stores it
+// with their columns, and rewrites it whenever one of those changes. Stopping it earlier would need
+// a way back from home to the joins, to ask them once its customer arrives. So a star that drops
+// most facts is turned into a chain instead (unfold.go).
 
 // The sample has between leastFacts and mostFacts. The entries come in the order of their key
 // groups, which are hashes, so the first ones stand for all.
