@@ -11,8 +11,8 @@ import (
 )
 
 // This file stores the small JSON documents of a job, such as the request for a rollback. A
-// document is written in the oldest version that can hold its content, so that earlier releases can
-// read it whenever possible.
+// document is written in the oldest version that can hold its content, so that a binary that knows
+// only that version can read it.
 
 // documentVersion is the first version of every kind of document. Only a repairRecord has later
 // ones.

@@ -71,8 +71,8 @@ func (w *Written) Query(topic string) QueryHistory {
 	return w.History.Queries[topic]
 }
 
-// HasHistory reports whether the checkpoint records a History. Those of earlier releases, with plan
-// versions 1 and 2, do not. w may be nil.
+// HasHistory reports whether the checkpoint records a History. Those with plan versions 1 and 2 do
+// not. w may be nil.
 func (w *Written) HasHistory() bool { return w != nil && w.History != nil }
 
 // ChangedAfter reports whether a query was edited or repaired at a later checkpoint than n. w may be nil.

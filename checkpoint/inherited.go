@@ -11,10 +11,10 @@ import (
 // An upsert topic can have rows that the job's state does not explain; see package inherited. So a
 // manifest has the flag Written.Inherited, and lists those topics in Written.InheritedBy.
 //
-// An earlier release would refuse a manifest with a new JSON member. Both are therefore stored as
-// the state handle of an operator with this reserved name, like the values in supplements.go. An
-// earlier release ignores the content of the handle, and takes it to cover all topics. It writes
-// the content allTopics.
+// A binary refuses a manifest with a JSON member that it does not know. Both are therefore stored
+// as the state handle of an operator with this reserved name, like the values in supplements.go. A
+// handle with the content allTopics has no list, and covers all topics. A binary that knows only
+// that form takes every such handle to cover all topics.
 const inheritedOperator = "weir.inherited"
 
 const allTopics = "true"

@@ -8,15 +8,15 @@ import (
 
 // A manifest also carries what the job knows about its own health. Those fields are stored as
 // supplements (supplements.go), with or without a transaction. They precede all other supplements,
-// so an earlier release takes them for the state of operators that it does not have. It restores
-// the checkpoint, and leaves them out of its own manifests.
+// so a binary that does not know them takes them for the state of operators that it does not have.
+// It restores the checkpoint, and leaves them out of its own manifests.
 const (
 	damageOperator = "weir.damage"
 	totalsOperator = "weir.totals"
 	ratesOperator  = "weir.rates"
 	eraOperator    = "weir.era"
 	sinksOperator  = "weir.sinks"
-	// startsOperator has Written.TableStarts, which an earlier release may leave out in the same way.
+	// startsOperator has Written.TableStarts, which such a binary may leave out in the same way.
 	startsOperator = "weir.table_starts"
 	marksOperator  = "weir.read_marks"
 	cutsOperator   = "weir.cuts"

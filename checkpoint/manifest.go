@@ -106,7 +106,7 @@ type Manifest struct {
 	// be restored from it.
 	Lost *record.Blob `json:"lost,omitempty"`
 	// Written tells a repair which records in the output topics belong to this checkpoint. It is nil
-	// without a transaction, and in the manifests of earlier releases. It has no JSON field, because
+	// without a transaction, and in a manifest without the appendix. It has no JSON field, because
 	// packed stores it as an extra entry of States.
 	Written *Written `json:"-"`
 	// Damage has the known faults of the results, and Totals the counts of dropped records over the

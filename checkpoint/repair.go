@@ -61,9 +61,9 @@ type Repair struct {
 	// KeptFrom is the last manifest before a rollback with kept topics.
 	KeptFrom record.Blob `json:"kept_from,omitzero"`
 	// JobRows has an entry for each table that the replay reads from its topic, and that is compared
-	// with the job's at the end. A difference goes into Doubts, and JobRows is then nil. The values
-	// are lower bounds for the job's numbers of rows. Only earlier releases use them, and store
-	// others than 0.
+	// with the job's at the end. A difference goes into Doubts, and JobRows is then nil. In the stored
+	// form, the values are lower bounds for the job's numbers of rows. Weir stores 0 and ignores them,
+	// but an older manifest may have other values.
 	JobRows map[string]int64 `json:"job_rows,omitempty"`
 	// Starts has the positions at which the replay began.
 	Starts []record.Position `json:"starts,omitempty"`
@@ -88,8 +88,8 @@ type Repair struct {
 	Horizons map[string]Horizon `json:"horizons,omitempty"`
 }
 
-// RecordVersion returns the oldest version of the stored format that can hold r, so that as many
-// earlier releases as possible can read it. Each case lists the fields that a version has added.
+// RecordVersion returns the oldest version of the stored format that can hold r, so that a binary
+// that knows only that version can read it. Each case lists the fields that a version has added.
 func (r *Repair) RecordVersion() int {
 	switch {
 	case r.KeptFrom.Name != "" || len(r.JobRows) > 0 || r.Doubts.Table != "":

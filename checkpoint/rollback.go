@@ -116,8 +116,8 @@ func (c *Catalog) replayFile(n record.CheckpointID) string {
 
 // RecordReplay stores the positions of last, the checkpoint that a rollback is about to leave.
 func (c *Catalog) RecordReplay(ctx context.Context, last *Manifest) error {
-	// Earlier releases of Weir must be able to read the record. They do not know the field
-	// Clock.Ahead of a position, so it is left out.
+	// The binary to which the job returns must be able to read the record. It may refuse the member
+	// Clock.Ahead of a position, so the record leaves that out.
 	positions, _ := cutAhead(last.Positions)
 	err := c.writeDocument(ctx, c.replayFile(last.Checkpoint), &Replay{last.Checkpoint, positions})
 	if errors.Is(err, ErrExists) {

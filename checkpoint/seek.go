@@ -33,7 +33,7 @@ type Seek struct {
 func (s Seek) Moves() bool { return s.Record == record.Position{} }
 
 // SeeksIn returns the seeks in Manifest.Plan or Savepoint.Plan. They are stored in the plan so that
-// the job can be rolled back to an earlier release of Weir. That release must decode the last
+// the job can be rolled back to a binary that knows no seeks. That binary must decode the last
 // manifest, and would refuse a new member there, but it need not decode that manifest's plan.
 func SeeksIn(plan []byte) ([]Seek, error) {
 	var stored struct {

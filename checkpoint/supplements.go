@@ -7,10 +7,11 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// A manifest must stay readable for earlier releases, so that an upgrade can be rolled back. But
-// those releases refuse a JSON member that they do not know. So each newer field of Written is
-// stored as a supplement: the state handle of an operator with a reserved name, which has the value
-// inline. The supplements precede the handle of the appendix, which has the older fields.
+// A manifest must stay readable for the binary from before an upgrade, so that the upgrade can be
+// rolled back. But a binary refuses a JSON member that it does not know. So each newer field of
+// Written is stored as a supplement: the state handle of an operator with a reserved name, which
+// has the value inline. The supplements precede the handle of the appendix, which has the older
+// fields.
 const (
 	allowanceOperator     = "weir.late_allowance"
 	settledTopicsOperator = "weir.settled_topics"
@@ -26,7 +27,7 @@ func (m *Manifest) appendSupplements(states []record.StateHandle) []record.State
 		return states
 	}
 
-	// The newest kind comes first, because a release reads the handles that it knows from the end.
+	// The newest kind comes first, because a binary reads the handles that it knows from the end.
 	if m.Written.Late != nil {
 		states = append(states, supplement(allowanceOperator, m.Written.Late))
 	}

@@ -15,8 +15,8 @@ import (
 // Release is a pipeline together with the binary that runs it.
 type Release struct {
 	// Revision is that of the pipeline. It is empty if the earlier release is unknown: either the
-	// binary is the first release of Weir, which reports no version, or a starting job has recorded
-	// the upgrade itself, and cannot compute the revision of the earlier binary.
+	// binary reports no version, or a starting job has recorded the upgrade itself, and cannot compute
+	// the revision of the earlier binary.
 	Revision string `json:"revision,omitempty"`
 	// Version is that of the binary. It is empty if any version will do.
 	Version string `json:"version,omitempty"`

@@ -18,8 +18,8 @@ import (
 
 // Written relates a checkpoint to the records in the job's output topics. A repair needs it.
 //
-// A manifest stores the fields with the tag json:"-" in state handles of their own, because earlier
-// releases would refuse them as JSON members; see packed.
+// A manifest stores the fields with the tag json:"-" in state handles of their own, because a
+// binary that does not know them would refuse them as JSON members; see packed.
 type Written struct {
 	// Revision is that of the pipeline.
 	Revision string `json:"revision"`
@@ -101,17 +101,17 @@ func (w *Written) HasEnds() bool {
 	return w != nil && slices.ContainsFunc(w.Topics, func(t WrittenTopic) bool { return len(t.Ends) > 0 })
 }
 
-// An earlier release must be able to read the last manifest, or it could not carry out a rollback
-// request. But it refuses an unknown version, and a new JSON member would need a new version. So a
-// manifest stores its appendix as its last state handle, which has a reserved operator name and no
-// key groups.
+// The binary from before an upgrade must be able to read the last manifest, or it could not carry
+// out a rollback request. But it refuses an unknown version, and a new JSON member would need a new
+// version. So a manifest stores its appendix as its last state handle, which has a reserved
+// operator name and no key groups.
 const (
 	writtenOperator = "weir.written"
 	writtenBackend  = "memory"
 	writtenFormat   = 1
 )
 
-// appendix has the parts of a manifest that earlier releases do not know.
+// appendix has the parts of a manifest that are not among its JSON members.
 type appendix struct {
 	*Written
 	// Ahead has each record.Clock.Ahead that is set, by the index of its position.
@@ -122,8 +122,8 @@ type appendix struct {
 // Kafka timestamps or of the wall clock to have raised the watermark yet.
 func isAhead(p record.Position) bool { return p.Clock.Ahead != 0 }
 
-// cutAhead returns a copy of positions without the field Clock.Ahead, which earlier releases do not
-// know. It also returns the removed values, by the index of their position.
+// cutAhead returns a copy of positions without the field Clock.Ahead, which the stored form of a
+// position lacks. It also returns the removed values, by the index of their position.
 func cutAhead(positions []record.Position) ([]record.Position, map[int]int64) {
 	plain, ahead := slices.Clone(positions), map[int]int64{}
 	for i, p := range positions {

@@ -84,7 +84,8 @@ func (c *Cluster) resolve(l *layers, job, stateDir string) {
 		// Without a host name the id stays empty, and validateAddresses reports that.
 		c.ID, _ = os.Hostname()
 	}
-	// The chart cannot set WEIR__CLUSTER__NODE, because the image of an earlier release would refuse it.
+	// The chart sets NODE_NAME and not WEIR__CLUSTER__NODE, because an image without this key would
+	// refuse that variable.
 	c.Node = cmp.Or(c.Node, os.Getenv("NODE_NAME"))
 	if c.Ephemeral {
 		c.resolveEphemeral(l, job, stateDir)

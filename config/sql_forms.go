@@ -9,7 +9,7 @@ import (
 
 // The SQL compiler can lower one script to several pipelines. Besides the pipeline as written there
 // may be other forms: with the joins in a better order (Reordering), with lookups that keep the
-// order of each Kafka key (InKeyOrder), or with timestamps cut to milliseconds as in early releases
+// order of each Kafka key (InKeyOrder), or with timestamps cut to milliseconds as in plan version 0
 // (InMillis). A job may run such a form in place of the written one. This file adds the forms to
 // the topology.Spec.
 

@@ -19,8 +19,8 @@ const FileFormat = 1
 const StampedFileFormat = 2
 
 // InternalFileFormat is the version whose records may have Weir's internal headers. The frames are
-// those of version 2. An older release would take those headers for ordinary ones, and write them
-// to topics. The new number makes it refuse the file instead.
+// those of version 2. A binary that knows only version 2 would take those headers for ordinary
+// ones, and write them to topics. The new number makes it refuse the file instead.
 const InternalFileFormat = 3
 
 // WrittenFileFormat is the version that adds the Kafka timestamp which a record keeps beside its

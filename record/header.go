@@ -7,8 +7,6 @@ import (
 
 // InternalPrefix begins the value of a header that one step of a job adds for a later one. Such a
 // header travels and is stored with its record, but no topic, expression or function gets it.
-// An earlier release would take it for an ordinary header and write it to topics, so such a header
-// must never reach an instance of that release.
 const InternalPrefix = "\xffweir internal\x00"
 
 // Internal reports whether the value of h begins with InternalPrefix.

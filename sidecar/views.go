@@ -86,7 +86,7 @@ type jobCommits struct {
 }
 
 // inputWait returns how long the input of a source has been blocked, for example by an open
-// transaction or a failing broker; see jobstatus.InputWaits.
+// transaction or a failing broker; see jobstatus.Status.InputWaits.
 func (c *jobCommits) inputWait(source string) time.Duration {
 	if waits := c.waits.Load(); waits != nil {
 		return (*waits)[source]

@@ -62,8 +62,7 @@ type Options struct {
 	// FreeRequests, where each uploaded file still costs fsyncs. While those stores have few
 	// changes in all, the Journal gets the same changes as without FreeRequests.
 	Volume *Volume
-	// Compression, if not nil, compresses the deltas. Releases that know only plan version 1 cannot
-	// read compressed deltas.
+	// Compression, if not nil, compresses the deltas. Compressed deltas need plan version 2.
 	Compression *Compression
 	// Groups is the number of key groups of the job.
 	Groups int

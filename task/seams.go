@@ -131,8 +131,8 @@ type RecordError struct {
 	ofStep *RecordError
 }
 
-// InSteps returns the message in the form that earlier releases printed: with the name of the step,
-// and without the Location. The `fails` key of a user's test may still quote that form.
+// InSteps returns the message with the name of the step, and without the Location. The `fails` key
+// of a user's test may quote that form.
 func (e *RecordError) InSteps() string {
 	plain := *e
 	if e.ofStep != nil {

@@ -112,8 +112,8 @@ func (p *Plan) KeepLacking(transitions []Transition, holds func(step string) boo
 	p.inner().SetLacking(setup.LackingAfter(transitions, holds))
 }
 
-// KeyFormNotes returns a note for each operator that keeps the first release's encoding of keys
-// (key form 0), where that encoding may matter. No state is lost by them.
+// KeyFormNotes returns a note for each operator that keeps key form 0, where that encoding may
+// matter. No state is lost by them.
 func (g *Graph) KeyFormNotes(transitions []Transition) []Change {
 	return explain.KeyFormNotes(g.inner(), transitions)
 }

@@ -265,10 +265,11 @@ func NewPlanWithWidths(graph *Graph, partitions, widths Partitions, subtasks, gr
 	return (*Plan)(p), err
 }
 
-// NewBasicPlan lays a graph out without the steps and edges that exist only to check records. It is
-// the plan of release 3763dbf, and no job runs it. Its expressions give the results of that release
-// (see expression.Program.Legacy), so its keys, rows and state are those of that release too,
-// unless Plan.CanonicalKeys names an operator.
+// NewBasicPlan lays a graph out without the steps and edges that exist only to check records. Its
+// expressions follow the rules of key form 0 (see expression.Program.Legacy), and so do its keys,
+// rows and state, unless Plan.CanonicalKeys names an operator. No job runs this plan, but every
+// revision is a digest of it. Bounded runs and repairs store revisions, so the function must stay,
+// and its result must not change.
 func NewBasicPlan(graph *Graph, partitions Partitions, subtasks, groups int) (*Plan, error) {
 	p, err := lower.NewPlan(graph.inner(), partitions, nil, subtasks, groups, false)
 	return (*Plan)(p), err

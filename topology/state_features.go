@@ -95,7 +95,7 @@ func (p *Plan) SetFeatures(features map[StateFeature][]string) {
 func StoredAs(t *Transition) string { return convert.StoredAs(t) }
 
 // HasEntries reports whether a checkpoint has entries for the stored step of t. They may be under
-// the names of several steps, as when an earlier release has divided the work differently. holds
+// the names of several steps, as when an earlier plan version divides the work differently. holds
 // tells whether the checkpoint has entries under one name.
 func HasEntries(t *Transition, holds func(step string) bool) bool {
 	return convert.HasEntries(t, holds)

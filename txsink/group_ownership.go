@@ -69,8 +69,8 @@ type groupOwnership struct {
 	warning atomic.Pointer[string]
 	mu      struct {
 		sync.Mutex // serializes checkGroup
-		// adopted are the unmarked offsets that an earlier version of Weir wrote for this job. They
-		// remain visible until the first transaction with marked offsets has committed.
+		// adopted are the offsets that this job has committed without a mark. They remain visible until
+		// the first transaction with marked offsets has committed.
 		adopted []record.Position
 		// checked is true once a check has passed. Unmarked offsets that appear later are foreign.
 		checked bool

@@ -63,8 +63,8 @@ func (t *Transactions) CommitOffsets(ctx context.Context, id record.Identity, po
 	defer cancel()
 	// The check also proves that the group's partition of __consumer_offsets has a leader. After
 	// addOffsets, the transaction cannot end without a marker in that partition, so a missing leader
-	// would hold it up. adopted are the job's offsets that an earlier version of Weir wrote without
-	// the mark. They are committed again, so that they get it.
+	// would hold it up. adopted are the job's offsets that were committed without the mark. They are
+	// committed again, so that they get it.
 	adopted, err := t.checkGroup(within)
 	if err != nil {
 		return t.notShown(ctx, kafka.FindCoordinator, err)

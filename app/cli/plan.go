@@ -67,7 +67,7 @@ checkpoint store, and lists what it has to assume.`,
 		if namesFile(*against) {
 			return planAgainstFile(cmd, args, *against, *output)
 		}
-		// An empty --against gets a warning instead of an error, because earlier releases accept it.
+		// An empty --against gets a warning instead of an error, because users' scripts may pass one.
 		if *against == "" && cmd.Flags().Changed("against") {
 			cmd.PrintErrln("warning: --against is empty, so nothing is compared; give checkpoint, savepoint:NAME or a file")
 		}

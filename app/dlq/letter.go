@@ -44,8 +44,8 @@ type letter struct {
 	at Position
 	// origin has no topic if no single input record caused the dead letter.
 	origin Position
-	// job and step name where the record failed, and message is the error. job is empty in the dead
-	// letters of early releases, which wrote no topic ID either.
+	// job and step name where the record failed, and message is the error. job is empty in the oldest
+	// form of a dead letter, which has no topic ID either.
 	job, step, message string
 	reason             deadletter.Reason
 	// location is the place of the step in a SQL script, or zero.

@@ -101,8 +101,7 @@ func (q *Queue) each(ctx context.Context, s *snapshot, visit func(*letter)) (for
 			if read%showEvery == 0 {
 				q.Show(fmt.Sprintf("reading %s: %d of at most %d records", t.Name, read, most))
 			}
-			// Jobs may share a dead-letter topic. The dead letters of early releases name no job,
-			// and count as this job's.
+			// Jobs may share a dead-letter topic. Dead letters that name no job count as this job's.
 			if l, ok := parseLetter(t, r); ok && (l.job == "" || l.job == q.Graph.Job) {
 				visit(&l)
 			} else {

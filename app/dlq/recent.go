@@ -28,7 +28,7 @@ func NewRecent(o kafka.Options, g *topology.Graph) *Recent {
 func (r *Recent) Latest(ctx context.Context) ([]admin.DeadLetter, error) {
 	var all []admin.DeadLetter
 	err := r.reader.Each(ctx, Topics(r.graph), func(t *scan.Topic, record *scan.Record) error {
-		// The dead letters of early releases name no job, and count as this job's.
+		// Dead letters that name no job count as this job's.
 		if l, ok := parseLetter(t, record); ok && cmp.Or(l.job, r.graph.Job) == r.graph.Job {
 			all = append(all, l.summary())
 		}

@@ -291,5 +291,6 @@ func clone(r *record.Record) record.Record {
 }
 
 // mayStart reports whether an operator without stored state may use a feature that changes what it
-// stores, such as an optimization. FirstForms forbids that, to imitate an earlier release.
+// stores, such as an optimization. FirstForms forbids that, to imitate state that was stored
+// without such features.
 func (o *Options) mayStart(topology.StateFeature) bool { return !o.FirstForms }

@@ -62,8 +62,8 @@ type Options struct {
 	// AcceptNulls lets Restart continue with stored rows that lack a field which the pipeline reads,
 	// and with added aggregates that lack the earlier records.
 	AcceptNulls bool
-	// FirstForms makes operators without stored state start without shortcuts, as in an earlier
-	// release. Shortcuts are the optimizer's rules that change what is stored.
+	// FirstForms makes operators without stored state start without shortcuts, to imitate state that
+	// was stored without them. Shortcuts are the optimizer's rules that change what is stored.
 	FirstForms bool
 	// Random varies the schedule. It is nil for the fastest one.
 	Random *rand.Rand

@@ -11,9 +11,9 @@ import (
 
 // Some steps can be planned in two forms. In the first, a GROUP BY, a join or a ranking emits
 // changes at once, and gives a table. In the second, it relies on what the planner has inferred
-// about the times, and gives a stream. Jobs that were started with earlier releases have stored the
-// state of the first form, so a statement takes the second only if it is not valid otherwise. If
-// neither is valid, costly fallbacks are allowed, such as OVER by a join.
+// about the times, and gives a stream. Running jobs may have stored the state of the first form, so
+// a statement takes the second only if it is not valid otherwise. If neither is valid, costly
+// fallbacks are allowed, such as OVER by a join.
 //
 // This file checks a statement again for each of those choices. clause.StreamForms has the
 // switches. A script that has exceeded clause.MaxRelations is not checked again in another form.

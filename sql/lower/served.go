@@ -28,8 +28,8 @@ type servedOutput struct {
 
 // describeServed sets Pipeline.Tables, and writes the YAML section "view" of the sinks that need
 // it: those whose table has an index or a retention, or belongs to a materialized view. Other sinks
-// get no such section, so that a script without those features keeps the pipeline that earlier
-// releases made of it.
+// get no such section, so that a script without those features keeps the pipeline that its
+// checkpoints have stored.
 func describeServed(l *lowering) {
 	for _, out := range l.served {
 		out.alias = aliasOf(out, l.served)

@@ -9,11 +9,11 @@ import (
 
 // A GROUP BY window_end over the results of a window could free each key once that window has
 // closed. Its rows then become final with the window, and so can those of any step with a window
-// bound in its key. But such a step drops late records, and release 0.3.0 cannot read its state. So
-// steps normally become final only if the script sets weir.final_windows. They do so without the
-// setting if all of this holds: a regular join would otherwise keep every row forever, no record
-// can be late, and no sink stores the rows of several windows under one key. In the code, a step
-// that becomes final with a window is said to close.
+// bound in its key. But such a step drops late records, and a binary that knows no final rows
+// cannot read its state. So steps normally become final only if the script sets weir.final_windows.
+// They do so without the setting if all of this holds: a regular join would otherwise keep every
+// row forever, no record can be late, and no sink stores the rows of several windows under one key.
+// In the code, a step that becomes final with a window is said to close.
 
 // endsWithWindow describes the state of a window, and that of a step that becomes final with one.
 const endsWithWindow = "state ends with its window"

@@ -19,9 +19,9 @@ const (
 	// First passes the first row of each partition of a stream. That row never changes, so the result
 	// is a stream.
 	First
-	// Regroup gives the rows of a top-N another key. It runs as an aggregate, Rank.Aggregates,
-	// whose result is one whole row packed into a string; see Rank.Unpacked. Release 0.3.0 planned
-	// this step, and running jobs have its state; check/inserts/rank_key.go says where it is used.
+	// Regroup gives the rows of a top-N another key. It runs as an aggregate, Rank.Aggregates, whose
+	// result is one whole row packed into a string; see Rank.Unpacked. Stored plans have this step,
+	// and running jobs have its state; check/inserts/rank_key.go says where it is used.
 	Regroup
 	// Rekey gives any table the key of a sink, and runs as the verb last_row. Rank.Key is then the key
 	// as the sink writes it, and not a ROW of a partition.
@@ -57,7 +57,7 @@ type Rank struct {
 	Deduplicates, OnArrival bool
 	// LatestWins is true if Key is that of a sink, which gets the latest of the rows that share it.
 	// Such a step is no ranking of the query: it has no TTL, and closes no windows. LatestWins is set
-	// for each Rekey, and for the Top with which release 0.3.0 gave a regular join the key of a sink.
+	// for each Rekey, and for the Top with which stored plans give a regular join the key of a sink.
 	LatestWins bool
 	// UniqueKey is true if no two rows of the input can have the same key in that sink. The
 	// operator declares that as "unique", so that no edit needs to know which row came last.

@@ -5,12 +5,12 @@ import "github.com/weirstream/weir/internal/facts/types"
 // Digits decides whether a timestamp that is declared with more than three digits of a second keeps
 // them, which makes its type Fine (see package types), or is cut to milliseconds. One that is
 // declared as TIMESTAMP(6 EXACT) always keeps them. The zero value cuts, as expressions in
-// sql("...") do and as the first four releases did.
+// sql("...") do, and as jobs do that began with plan version 0.
 type Digits struct {
 	// Keep is true if such a timestamp keeps its digits.
 	Keep bool
 	// Matter becomes true once the script has a timestamp whose type depends on Keep. Package lower
-	// then also compiles a form in milliseconds, for jobs that began on one of those releases.
+	// then also compiles a form in milliseconds, for jobs that began with plan version 0.
 	Matter bool
 }
 

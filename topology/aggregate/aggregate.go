@@ -24,7 +24,7 @@
 //	                values that it has seen; see seen.go.
 //	layout          The description of the state that a checkpoint stores; see [Layout].
 //	form            The version of the stored bytes. The operator writes form 3, and a restore
-//	                converts the forms 1 and 2 of earlier releases.
+//	                converts the forms 1 and 2.
 //	Kept, Last      The two times in the header of an entry with a TTL (expiry.Use). Last is the
 //	                greatest time of the key's records, and decides whether the next record starts
 //	                the key again. The TTL for removing the entry runs from Kept, which may be later.

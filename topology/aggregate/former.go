@@ -9,8 +9,8 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// Earlier releases stored their entries in the forms 1 and 2. This file converts such an entry to
-// an accumulator of today's form 3, for a restore and for the commands that show state.
+// A checkpoint with plan version 0 has its entries in form 1 or 2. This file converts such an entry
+// to an accumulator of form 3, for a restore and for the commands that show state.
 
 // Forms 1 and 2 are only read. After its header, an entry has a slot of fixed size for each field. A
 // field may also have a text, which is its bytes of variable length. The slots are big endian:

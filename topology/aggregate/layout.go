@@ -40,8 +40,8 @@ type Layout struct {
 	expiry.DeadlineState
 }
 
-// CurrentForm is, despite its name, the oldest form that a restore accepts. It is released API, so
-// its name and value stay. LayoutOf gives the form that New writes.
+// CurrentForm is, despite its name, the oldest form that a restore accepts. LayoutOf gives the form
+// that New writes.
 const CurrentForm = 1
 
 // Form 2 differs from form 1 only in that its distinct fields share one table, as with
@@ -51,7 +51,7 @@ const secondForm, thirdForm = 2, 3
 func (l *Layout) hasKnownForm() bool { return l.Form >= CurrentForm && l.Form <= thirdForm }
 
 // SecondForm returns a copy of a form 1 layout as form 2. It returns nil if l has another form, or
-// if its distinct fields cannot share a table. Weir no longer calls it, but it is released API.
+// if its distinct fields cannot share a table.
 func (l *Layout) SecondForm() verb.State {
 	if l.Form != CurrentForm || !l.canShare() {
 		return nil
@@ -62,8 +62,7 @@ func (l *Layout) SecondForm() verb.State {
 }
 
 // SumsFloats reports whether a field may have a float as its total. That holds for an avg of any type
-// but decimal, and for a sum of any type but decimal and int. l may be nil. Weir no longer calls
-// it, but it is released API.
+// but decimal, and for a sum of any type but decimal and int. l may be nil.
 func (l *Layout) SumsFloats() bool {
 	return l != nil && slices.ContainsFunc(l.Fields, func(f Field) bool {
 		return !f.isDecimal() && (f.Function == Avg.String() || f.Function == Sum.String() && f.Type != row.Int.String())

@@ -92,8 +92,8 @@ type seenField struct {
 	// column is the index of the field in Layout.Fields and in fold.args.
 	column int
 	// counts is true for count_distinct. canonical is true if the argument follows the current key
-	// form, and false if it keeps that of an earlier release. The forms may encode a value
-	// differently, so two fields share a lookup only if they have the same one.
+	// form, and false if it keeps key form 0. The forms may encode a value differently, so two fields
+	// share a lookup only if they have the same one.
 	counts, canonical bool
 }
 

@@ -118,8 +118,8 @@ func NewAggregateScope(columns row.Schema) *Scope {
 	s := NewScope(format.Shape{Format: format.Row, Fields: columns})
 	s.shape.Types.Value = scalar.OfColumns(columns.Columns, nil)
 	s.SkipSecrets()
-	// Release 0.2.0 compared times as text, and an expression that it could run must keep doing so
-	// (time_types.go). It had no formulas, so here all times can be compared as times.
+	// Elsewhere, stored state may depend on a comparison of times as text (time_types.go). No such
+	// state comes from a formula, so here all times can be compared as times.
 	s.CompareAsTimes(func(Comparison) bool { return true })
 	return s
 }

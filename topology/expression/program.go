@@ -13,15 +13,15 @@ import (
 )
 
 // One expression is compiled several times. It gets two programs for expr's machine (see large.go)
-// and code for package typed. Most expressions get these a second time, under the rules of the
-// first release, because a job may have state whose keys were computed under those rules. This file
-// builds all those versions.
+// and code for package typed. Most expressions get these a second time, under the rules of key form
+// 0, because a job may have state whose keys were computed under those rules. This file builds all
+// those versions.
 
 // Legacy returns the program under the rules of key form 0: floats are rounded as they are read,
 // string() is Go's %v, strings are sliced by bytes, and keys are not made canonical, so that
 // {"a":1,"b":2} and {"b":2,"a":1} are two keys. State that was keyed under these rules can be found
-// only under them. A program with decimals, or with a function that the first release lacked, is its
-// own Legacy.
+// only under them. A program with decimals, or with a function of package function, is its own
+// Legacy.
 func (p *Program) Legacy() *Program {
 	if p.legacy == nil {
 		return p
@@ -67,9 +67,9 @@ func (s *Scope) build(d *decimalTypes, tree scalar.Node, typed ast.Node, env exp
 		source: d.source, tree: tree, result: d.resultType(typed), composed: isComposed(typed), decimals: d.used(typed),
 	}
 	p.static = s.shape.Types.TypeOf(p.Scalar())
-	// The first release had neither decimals nor the functions of package function, so no state has
-	// legacy keys from an expression that uses them. Any other expression counts as equal under both
-	// rules only if the type of its result is known, and no part of it depends on the rules.
+	// The rules of key form 0 have neither decimals nor the functions of package function, so no state
+	// has legacy keys from an expression that uses them. Any other expression counts as equal under
+	// both rules only if the type of its result is known, and no part of it depends on the rules.
 	isNew := p.decimals || len(d.library) > 0
 	p.sameAsLegacy = isNew || p.result != row.Any && ast.Find(typed, followsRules) == nil
 	p.inputs, p.objects = s.inputs(p.Scalar().Columns()), s.objectsAt(typed)

@@ -24,7 +24,7 @@
 //	lower         to translate expr's syntax tree to a tree of package scalar; see lower.go
 //	column        in such a tree, any name that the expression reads, with the members after it
 //	guard         a condition that excuses an error of the expression; see guards.go
-//	legacy rules  the results of the first release, which old keys need; see Program.Legacy
+//	legacy rules  the results of key form 0, which stored keys may need; see Program.Legacy
 //
 // In expr's language, # is the current element in a predicate, as in any(prices, # > 10).
 //

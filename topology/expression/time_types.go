@@ -12,14 +12,13 @@ import (
 // A timestamp is a string in an expression, and two spellings of one instant differ as text. This
 // file decides which comparisons treat their operands as times, and times.go implements those.
 //
-// Release 0.2.0 (commit 049076b) compares the times of a schema as text. A comparison that it
-// accepts must keep its result: instances of both releases run side by side, and a table retracts a
-// row by evaluating it again. Operands are therefore compared as times only where no job can
-// depend on the result as text. There are two such cases:
+// Stored state may come from a comparison of the times of a schema as text. Such a comparison must
+// keep its result, because a table retracts a row by evaluating it again. Operands are therefore
+// compared as times only where no job can depend on the result as text. There are two such cases:
 //
 //   - an operand comes from a field that the pipeline's source declares as a time;
 //   - the function given to CompareAsTimes selects the comparison. The compiler selects those that
-//     release 0.2.0 refuses, such as one of timestamps with different numbers of digits.
+//     no job has run as text, such as one of timestamps with different numbers of digits.
 
 // CompareAsTimes sets the function that decides whether to compare two operands as times if no source
 // declares either as one, as when their type comes from a schema. The function gets the zero

@@ -410,8 +410,8 @@ func (v Value) AppendText(dst []byte) ([]byte, error) {
 const FixedSize = 9
 
 // inexactTag is the tag that PutFixed writes for a float literal with more digits than its float
-// holds. Any other float literal gets the tag IsJSON, so that an older release, which knows no float
-// literals, can read that state too. It copies the text to its output unchanged.
+// holds. Any other float literal gets the tag IsJSON, so that a binary that knows no float literals
+// can read that state too. It copies the text to its output unchanged.
 const inexactTag = 0x80 | byte(IsFloat)
 
 // PutFixed writes v into the first FixedSize bytes of dst. For a value with text, it writes only

@@ -41,8 +41,8 @@ func (f *Filter) Apply(_ *record.Batch, r *record.Record) (bool, error) {
 // JSON. A null key is an error, except for a tombstone, which is dropped unless Deletes is set.
 //
 // Numbers, objects and lists are written in canonical form, so that equal values give equal keys. The
-// exception is a legacy program, which is an expression that follows the rules of an earlier release.
-// It keeps the earlier key form, so that its keys still match those in the stored state.
+// exception is a legacy program, which is an expression that follows the rules of key form 0. It
+// keeps that form, so that its keys still match those in the stored state.
 type Rekey struct {
 	Frame *expression.Frame
 	Key   *expression.Program

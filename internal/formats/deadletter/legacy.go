@@ -10,7 +10,8 @@ import (
 var missedWindows = regexp.MustCompile(`, so (\d+) of its (\d+) windows had closed`)
 
 // LegacyReason returns the reason of a dead letter that has no weir.reason, given its weir.error. It
-// reads the messages of release 049076b, and must not follow a later change of their wording.
+// matches the wording that such dead letters have stored, and must not follow a change of Weir's
+// messages.
 func LegacyReason(message string) Reason {
 	if !strings.HasPrefix(message, "the record is late: ") {
 		return Failed

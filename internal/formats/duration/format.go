@@ -10,8 +10,8 @@ import (
 const day = 24 * time.Hour
 
 // Format returns d for a message, with days and without zero terms: 36500d, 1h30m, 1.5s. Parse reads
-// the result. Texts that checkpoints store use d.String instead, because they must stay equal to
-// those of earlier releases.
+// the result. Texts that checkpoints store use d.String instead, because they must stay equal to the
+// texts that are stored already.
 func Format(d time.Duration) string {
 	if d.Abs() < time.Minute {
 		return d.String()

@@ -16,7 +16,7 @@ type Row struct {
 
 // Version identifies an input record.
 type Version struct {
-	// Partition is negative if the record is unknown, as in the state of an early release.
+	// Partition is negative if the record is unknown, as for a row that was stored without it.
 	Partition int64
 	// Offset is negative if the table orders the changes of this key by Time. It then identifies the
 	// topic among those of a pattern.

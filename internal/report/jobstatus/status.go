@@ -128,7 +128,7 @@ type Status struct {
 	Redrivable []Redrivable `json:"redrivable,omitempty"`
 
 	// Warnings describe likely mistakes in the pipeline or its topics that do not stop the job. They
-	// also have the text of each Damage, for the programs and instances that do not know that field.
+	// also have the text of each Damage, for the programs that read only the warnings.
 	Warnings []string `json:"warnings,omitempty"`
 	// PastWarnings is the subset of Warnings on which nobody has to act now. These do not affect
 	// the verdict.

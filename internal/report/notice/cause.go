@@ -76,7 +76,7 @@ const (
 	TimeReplaced
 	// FutureTime counts the records from a fast clock that have raised no watermark.
 	FutureTime
-	// ClockSkew is counted only by earlier releases, for a TTL over sources whose clocks disagreed.
+	// ClockSkew occurs only in stored counts. It stands for a TTL over sources whose clocks disagreed.
 	ClockSkew
 	// HistoryMixed counts the records that reached a join while its sources were more than a TTL
 	// apart. The rows that such a record should match may have expired.
@@ -88,8 +88,8 @@ const (
 	// KeyMoved counts the changes of a table without event time whose key has a stored row or
 	// tombstone from another partition. That happens after partitions are added to the topic.
 	KeyMoved
-	// DeleteDropped is counted only by earlier releases, for the tombstones that lack the fields from
-	// which the key of an upserting sink is computed.
+	// DeleteDropped occurs only in stored counts. It stands for the tombstones that lack the fields
+	// from which the key of an upserting sink is computed.
 	DeleteDropped
 	// DeleteUnknown counts the deletes of keys that a table has never had, if a sink does not get them.
 	DeleteUnknown

@@ -124,8 +124,8 @@ func (n *Names) Places() map[string]Place {
 }
 
 // WithFormer returns names that also cover removed operators. places is the result of Places in a
-// checkpoint. A checkpoint of release 0.4.0 or earlier has no places, so the view of a removed step
-// is unknown then.
+// checkpoint. A checkpoint with plan version 0 has no places, so the view of a removed step is
+// unknown then.
 func (n *Names) WithFormer(places map[string]Place) *Names {
 	if n == nil {
 		return nil

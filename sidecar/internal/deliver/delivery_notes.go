@@ -12,7 +12,7 @@ import (
 // implements destination.Deliveries, which explains why a destination needs to know that.
 //
 // Only the existence of a note counts, not its text. So the kind "deliveries" and the result of
-// deliveryKey must never change, or the notes of earlier releases would no longer be found.
+// deliveryKey must never change, or the stored notes would not be found.
 type deliveryNotes struct{ notes checkpoint.Notes }
 
 func newDeliveryNotes(c *checkpoint.Catalog) deliveryNotes {

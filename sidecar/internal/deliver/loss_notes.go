@@ -41,7 +41,7 @@ type history struct {
 	// Loss describes the first loss that nobody has accepted, or is empty.
 	Loss string `json:"loss,omitempty"`
 	// CaughtUp is the time of readmark.Mark for a keyed destination of a compacted topic, rounded up;
-	// see expired.go. An earlier release ignores it.
+	// see expired.go. A note may lack this member, and a binary that does not know it ignores it.
 	CaughtUp time.Time `json:"caught_up,omitzero"`
 }
 

@@ -30,8 +30,8 @@ type Catalog struct {
 	// InMemory is true if the caller runs the INSERT statements itself, without Kafka. A table that
 	// has no input file then has the rows that the script inserts into it.
 	InMemory bool
-	// InMillis cuts a type such as TIMESTAMP(6) to milliseconds. Early releases did that, and a job
-	// that began on one must go on doing so, because its state and its keys have such values.
+	// InMillis cuts a type such as TIMESTAMP(6) to milliseconds. A job that began with plan version 0
+	// must go on doing that, because its state and its keys have such values.
 	InMillis bool
 	// SkipsSelects is true if the caller runs only the INSERT statements, as a job does. The checker
 	// then accepts any ORDER BY in a SELECT statement, because that statement never runs.

@@ -133,9 +133,9 @@ func sinkKey(
 	return b.Apply(t.Pos, "KEY_OBJECT", members...)
 }
 
-// withReleasedKeyStep adds the step with which release 0.3.0 (commit 23b9540) gives a regular join
-// or a top-N the key of t. Running jobs have the state of that step, so it must stay. The result is
-// r for other queries, and nil after an error.
+// withReleasedKeyStep adds the step with which stored plans give a regular join or a top-N the key
+// of t. Running jobs have the state of that step, so it must stay. The result is r for other
+// queries, and nil after an error.
 func withReleasedKeyStep(
 	b *clause.Builder, s *syntax.Insert, t *tabledef.Table, r *relation.Relation,
 ) *relation.Relation {

@@ -13,8 +13,8 @@ import (
 
 // A top-N has the position of a row in its key, and a regular join the identities of both rows.
 // Neither is usually the PRIMARY KEY of the target table. This file adds the steps with which
-// release 0.3.0 (commit 23b9540) gives such rows that key. These steps must remain, because the
-// checkpoints of running jobs contain their state; see withReleasedKeyStep.
+// stored plans give such rows that key. These steps must remain, because the checkpoints of running
+// jobs contain their state; see withReleasedKeyStep.
 
 // withOwnKey handles a top-N whose target t identifies a row by the row's own columns, such as an
 // order's ID, and not by its position. It returns the rows under that key, and nil for other

@@ -90,11 +90,11 @@ func Check(b *clause.Builder, q clause.Context, def *syntax.Join, left, right *c
 }
 
 // prefersInterval reports whether a join that can be an interval join or a regular one becomes an
-// interval join. Earlier releases accept such a join only with a TTL and without
-// 'weir.event_time' = 'declared', and run it as a regular join. In that case it stays a regular join,
-// or those jobs would lose their state. There is one exception: if the statement is invalid with the
-// regular join, it is checked a second time with the interval join. b.Forms.Take returns true during
-// that second check; see clause.StreamForms.
+// interval join. With a TTL and without 'weir.event_time' = 'declared', running jobs may have stored
+// the state of a regular join. In that case it stays a regular join, or those jobs would lose their
+// state. There is one exception: if the statement is invalid with the regular join, it is checked a
+// second time with the interval join. b.Forms.Take returns true during that second check; see
+// clause.StreamForms.
 func prefersInterval(b *clause.Builder, q clause.Context) bool {
 	session := b.Session
 	return b.Forms.Take() || session.DeclaredTime || session.TTL == "" && clause.TTLEntries(q.Hints) == nil

@@ -60,8 +60,8 @@ func lookUpAt(b *bind.Binder, s *relation.Side, asOf *syntax.Expr) (conditions [
 }
 
 // sharesSource reports whether a lookup reads a table with a WATERMARK from the same source as the
-// table's other readers. Otherwise the lookup gets a second source. That is the default, because a
-// job of release 0.3.0 (commit 23b9540) has such a source, and must continue from its offsets.
+// table's other readers. Otherwise the lookup gets a second source. That is the default, because
+// stored plans have such a source, and their jobs must continue from its offsets.
 //
 // The source is shared only if the script sets 'weir.event_time' = 'declared'
 // (Session.DeclaredTime) and runs as a job, and neither the session nor the table asks for

@@ -185,10 +185,9 @@ func deduplicate(b *clause.Builder, r *relation.Relation, by relation.Column, la
 		return
 	}
 
-	// Earlier releases read these columns as the first item of an array. The text of that
-	// expression (expr.Expr.Text) decides the names of the stored aggregates downstream, and the
-	// order of the parts of their keys. The columns keep the old text, so that running jobs still
-	// find their state.
+	// Plans of version 0 read these columns as the first item of an array. The text of that expression
+	// (expr.Expr.Text) decides the names of the stored aggregates downstream, and the order of the
+	// parts of their keys. The columns keep the old text, so that running jobs still find their state.
 	k.By = nil
 	for i, column := range r.Columns {
 		if column.Read.Op == expr.Field {

@@ -23,10 +23,10 @@ import (
 type merge struct {
 	path   string   // of the merged file
 	deltas []string // the files that it replaces
-	// kept are the unmerged deltas before those in deltas. They are too large to be worth a copy,
-	// so they are only given the name of a merged file. An earlier release that restores the chain
-	// merges all deltas without such a name, wherever they are. It would join the kept deltas with
-	// later ones, across the merged file that belongs between them.
+	// kept are the unmerged deltas before those in deltas. They are too large to be worth a copy, so
+	// they are only given the name of a merged file. After a rollback, a binary that keeps no such
+	// deltas may restore the chain. It merges all deltas without such a name, wherever they are. It
+	// would join the kept deltas with later ones, across the merged file that belongs between them.
 	kept []string
 	// held is the frozen memory from which a rewrite writes the file (rewrite.go), and nil for a
 	// merge that copies. replaced describes the deltas of a rewrite.

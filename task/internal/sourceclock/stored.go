@@ -72,8 +72,8 @@ func (s storedClocks) of(source *source, number int32) record.Clock {
 	} else if start, known := s.starting[name]; known {
 		clock.Watermark = start
 	} else if s.starting == nil {
-		// A coordinator of an earlier release sends no starting watermarks. Any operator may have
-		// closed windows, so take the highest watermark of all sources.
+		// The coordinator has sent no starting watermarks. Any operator may have closed windows, so take
+		// the highest watermark of all sources.
 		for _, low := range s.lowest {
 			clock.Watermark = max(clock.Watermark, low)
 		}
@@ -91,8 +91,8 @@ func (s storedClocks) continuesEstimate(source string, clock record.Clock) bool 
 }
 
 // wasIdle is the record.Clock.Watermark of an idle partition without event time. For such a
-// partition, the field otherwise holds the time at which its lag ends (see Clock.Stored). Earlier
-// releases do not know this marker, and harmlessly read it as such a time in 1970.
+// partition, the field otherwise holds the time at which its lag ends (see Clock.Stored). A binary
+// that does not know this marker harmlessly reads it as such a time in 1970.
 const wasIdle = 1
 
 // storedEstimate returns the times of record.Clock for a partition without event time whose lag

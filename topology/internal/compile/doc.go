@@ -136,7 +136,7 @@
 //	in-flight record  A record between two steps, which a checkpoint stores apart from the state.
 //	                  Its destination names the step or the topic that gets it after a restore.
 //	repair            A rebuild or a rollback: the job replays its input and corrects its outputs.
-//	release           A published version of Weir, named by its commit, such as d4beb77.
+//	release           A published version of Weir. released/versions.go has the plan version of each.
 //
 // These fields of a step in a blueprint recur in the comparison:
 //

@@ -20,9 +20,9 @@ func isBareBytes(m schema.Message) bool {
 type bareBytesDecoder struct {
 	sized schema.Decoder
 	buf   []byte
-	// warn is called for the first payload that begins with its own length, and is nil after that.
-	// Its producer, such as an earlier release of Weir, may have written Avro's length, which would
-	// then end up in the decoded value.
+	// warn is called for the first payload that begins with its own length, and is nil after that. Its
+	// producer may have written Avro's length, as older records from Weir itself have it. That length
+	// would then end up in the decoded value.
 	warn func()
 }
 

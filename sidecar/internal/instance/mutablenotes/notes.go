@@ -11,7 +11,8 @@
 //	3. create    new            old
 //	4. clean up  new
 //
-// The notes themselves are plain [checkpoint.Notes], which earlier releases read and write too.
+// The notes themselves are plain [checkpoint.Notes], so a binary that knows no backups can read and
+// write them too.
 package mutablenotes
 
 import (

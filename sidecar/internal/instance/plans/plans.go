@@ -33,7 +33,7 @@ func Digest(p *topology.Plan, g *topology.Graph) string {
 // same steps. The job graph of that version lacks the field KeptTimestamps.
 //
 // The revision of a pipeline is made from this digest. The DigestInVersion functions serve to
-// compute the revisions that earlier releases give to the same pipeline.
+// compute the revisions that the same pipeline has in earlier plan versions.
 func DigestInVersion1(p *topology.Plan, g *topology.Graph) string {
 	b := *g.Blueprint()
 	b.KeptTimestamps = nil

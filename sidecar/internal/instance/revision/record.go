@@ -59,9 +59,9 @@ func (r Record) Command(attempt record.Attempt) raftcoord.Command {
 	return raftcoord.SetMember{Member: raftcoord.Member{ID: entryID, Address: entryID, Version: string(text)}}
 }
 
-// Stored returns the record in s, or the zero value if there is none. A coordinator of an older
-// release registers attempts without updating the record. If a later attempt was registered in that
-// way, the record is out of date, and Stored returns the zero value too.
+// Stored returns the record in s, or the zero value if there is none. The Raft state may have a
+// later attempt that was registered without an update of the record. In that case the record is out
+// of date, and Stored returns the zero value too.
 func Stored(s raftcoord.State) Record {
 	for _, m := range s.Members {
 		var e entry

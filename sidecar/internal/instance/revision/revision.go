@@ -24,8 +24,9 @@ func Of(s *settings.Settings) (string, error) {
 }
 
 // Earlier returns the revisions that binaries with the plan versions 1 to 5 give to the pipeline in
-// s, provided that they plan the same steps. The result is empty if Of fails. After an upgrade,
-// callers use the result to recognize a stored revision as that of the same pipeline.
+// s, provided that they plan the same steps. The result is empty if Of fails. Bounded runs and
+// repairs store the revision of their pipeline, and a digest cannot be converted. So after an
+// upgrade, callers need the result to recognize a stored revision as that of the same pipeline.
 func Earlier(s *settings.Settings) (revisions []string) {
 	for _, ofPlan := range []planDigest{
 		plans.DigestInVersion1, withNettedSinks(plans.DigestInVersion(2)),

@@ -32,7 +32,7 @@ type Writes struct {
 	state  string
 	logger *slog.Logger
 	// limit is how long a write is retried, or 0 for no limit. It is set only in a cluster without
-	// transactions (see settings.WriteTimeout). No transaction timeout ends the attempt there, and
+	// transactions (see Settings.WriteTimeout). No transaction timeout ends the attempt there, and
 	// another instance might be able to write.
 	limit time.Duration
 	mu    struct {

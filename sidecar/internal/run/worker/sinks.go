@@ -21,9 +21,9 @@ func (dep *Deployment) graph() *topology.Graph {
 }
 
 // registerSchemas registers the sinks' schemas if the job keeps only the milliseconds of its
-// timestamps, as a job from an earlier release does. At its start, the instance has registered only
-// the schemas for timestamps with all digits. A sink that is added to such a job would otherwise
-// have no registered schema for timestamps in milliseconds.
+// timestamps, as a job that began with plan version 0 does. At its start, the instance has
+// registered only the schemas for timestamps with all digits. A sink that is added to such a job
+// would otherwise have no registered schema for timestamps in milliseconds.
 func (dep *Deployment) registerSchemas(ctx context.Context) error {
 	if dep.deploy.Features[topology.FeatureMillis] == nil {
 		return nil

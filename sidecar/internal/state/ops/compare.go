@@ -292,7 +292,8 @@ func compareState(
 	return c
 }
 
-// conversionOf returns the notice that an earlier release wrote the state, or "" if it is current.
+// conversionOf returns the notice that the state has an earlier plan version, or "" if it is
+// current.
 func conversionOf(from stored.State) string {
 	if !stored.IsOutdated(from) {
 		return ""

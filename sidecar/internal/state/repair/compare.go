@@ -159,7 +159,7 @@ func (j *Job) decodesOtherwise(table string) bool {
 }
 
 // hasOtherKeys reports whether two checkpoints make the keys of a table in different ways. Even with
-// the same options, a job may keep the keys that an earlier release has given its rows.
+// the same options, a job may keep the older form of the keys that its stored rows have.
 func hasOtherKeys(a, b *checkpoint.Manifest, table string) bool {
 	was := stored.TableStep(stored.Checkpoint{Manifest: a}, table)
 	is := stored.TableStep(stored.Checkpoint{Manifest: b}, table)

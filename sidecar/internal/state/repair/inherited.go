@@ -115,8 +115,8 @@ func InheritedAfter(p *topology.Plan, last *checkpoint.Manifest, start Start) *i
 	return marks
 }
 
-// storedMarks returns a copy of the marks of a checkpoint. An earlier release has noted only that
-// some topic is affected, so all are marked then.
+// storedMarks returns a copy of the marks of a checkpoint. A checkpoint without the list
+// InheritedBy tells only that some topic is affected, so all are marked then.
 func storedMarks(m *checkpoint.Manifest, all []string) *inherited.Marks {
 	if m.Written != nil && m.Written.InheritedBy != nil {
 		return m.Written.InheritedBy.Clone()

@@ -20,7 +20,7 @@ type Orders struct {
 	// Request is nil if no rebuild is requested. Revision identifies the coordinator's pipeline.
 	Request  *checkpoint.Rebuild
 	Revision string
-	// Earlier has the revisions that earlier releases of Weir compute for the same pipeline.
+	// Earlier has the revisions that the same pipeline has in earlier plan versions.
 	Earlier []string
 	// HandsOver is true if the cluster has chosen another revision.
 	HandsOver bool

@@ -87,9 +87,9 @@ func (a automaticSavepoint) needsSavepoint(ctx context.Context, was, own string)
 		return a.last.Lost == nil, nil
 	}
 	from, continues := a.restored.(stored.Checkpoint)
-	// No edit is known if the attempt does not continue from a checkpoint, or if the earlier
-	// revision is unknown or the same. An outdated checkpoint, which an earlier release of Weir
-	// wrote, needs no savepoint here: way_back.go keeps one before the state is converted.
+	// No edit is known if the attempt does not continue from a checkpoint, or if the earlier revision
+	// is unknown or the same. An outdated checkpoint, which has an earlier plan version, needs no
+	// savepoint here: way_back.go keeps one before the state is converted.
 	if !continues || was == "" || was == own || stored.IsOutdated(from) {
 		return false, nil
 	}

@@ -94,8 +94,8 @@ func (b rebuilder) begin(ctx context.Context, request *checkpoint.Rebuild) (*dra
 	// The store keeps this manifest until the replay ends, so that the job can return to it if the
 	// rebuild is abandoned.
 	plan.Rebuilding.Former = b.returnTo
-	// A checkpoint without a history is from an earlier release. If the rebuild is canceled, that
-	// release must be able to read the manifests, and it does not know Repair.JobRows.
+	// A checkpoint without a history has plan version 2 or lower. If the rebuild is canceled, the
+	// binary that wrote it must be able to read the manifests, and it does not know Repair.JobRows.
 	if !b.last.Written.HasHistory() {
 		plan.Compared = nil
 	}

@@ -24,8 +24,8 @@ type clusterCheck struct {
 func (c clusterCheck) verify(ctx context.Context) (bool, error) {
 	m, _, err := c.manifests.newest(ctx)
 	switch {
-	// This release cannot read the newest manifest, so nothing can be checked now. That is not an
-	// error yet: the checkpoint may never have been committed, and is then not needed.
+	// This binary cannot read the newest manifest, so nothing can be checked now. That is not an error
+	// yet: the checkpoint may never have been committed, and is then not needed.
 	case errors.Is(err, checkpoint.ErrVersion):
 		return false, nil
 	case err != nil:

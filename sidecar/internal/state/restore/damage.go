@@ -137,7 +137,7 @@ func (h damageHeir) replays(e damage.Entry, topic string) bool {
 
 	tables := b.Scope.StoredTables()
 	inTables := slices.Contains(tables, e.Source) || e.Source == "" && len(tables) > 0
-	// The time decides for a savepoint that an earlier release has written, which lists no damage.
+	// The time decides for a savepoint before version 8, which lists no damage.
 	inSavepoint := b.From != nil && (b.From.Damage.Has(e.ID) || !e.Time.After(b.From.Taken))
 	d := b.Scope.Of(topic)
 	isComputed := d.Treatment == checkpoint.Complete || d.Treatment == checkpoint.FromHorizon && isAfter(e, d.Horizon)

@@ -53,7 +53,7 @@ func (l *loader) tables(ctx context.Context, at *draft, t storedTables) error {
 	inFlight := from.InFlightRecords(t.catalog, at.Transitions)
 	// The first result lists input records to read again from Kafka, in place of in-flight records
 	// that do not fit the plan. It is empty here, because only a stream can be read again in that way
-	// (blueprint.Rereadable), and all of these sources are tables.
+	// (Blueprint.Rereadable), and all of these sources are tables.
 	if _, err := inFlight.Check(ctx, l.settings, at.Plan); err != nil {
 		return err
 	}

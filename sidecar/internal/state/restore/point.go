@@ -82,9 +82,9 @@ type Point struct {
 	FromSavepoint bool
 	// Claimed is the savepoint that the job deletes after its next checkpoint, or nil.
 	Claimed *checkpoint.Saved
-	// EarlierRevisions has the revisions that earlier releases of Weir compute for the same
-	// pipeline. They let the job recognize a rebuild that such a release has requested, so they are
-	// computed only if a rebuild is requested or a repair is under way.
+	// EarlierRevisions has the revisions that the same pipeline has in earlier plan versions. They let
+	// the job recognize a rebuild that was requested with such a revision, so they are computed only
+	// if a rebuild is requested or a repair is under way.
 	EarlierRevisions []string
 	// Lasting has the known damage, the totals and the rates with which the attempt starts.
 	Lasting lasting.Start

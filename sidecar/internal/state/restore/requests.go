@@ -68,7 +68,7 @@ func (r requestReader) read(ctx context.Context, m *checkpoint.Manifest) (reques
 	return requests{seeks: seeks, bound: m.Bound, orders: orders, last: last, beforeReplay: m.Repair.Former()}, err
 }
 
-// readOrders reads the rebuild request. It may come from an earlier release, in which the same
+// readOrders reads the rebuild request. It may date from an earlier plan version, in which the same
 // pipeline has another revision.
 func (r requestReader) readOrders(ctx context.Context, m *checkpoint.Manifest) (repair.Orders, error) {
 	own, err := r.ownRevision()
@@ -102,9 +102,9 @@ func awaitsPipeline(request *checkpoint.Rebuild, r *checkpoint.Repair) bool {
 	return request.Pending(time.Now())
 }
 
-// refuseUnrecognized handles a rebuild that was requested under an earlier release of Weir, which
-// wrote the checkpoint m, when the revision in the request does not match this pipeline. Releases
-// can compute different revisions for the same pipeline, so this may still be the pipeline of the
+// refuseUnrecognized handles a rebuild that was requested under the earlier plan version of the
+// checkpoint m, when the revision in the request does not match this pipeline. The same pipeline
+// can have different revisions in two plan versions, so this may still be the pipeline of the
 // rebuild, and it must not start as an ordinary edit. Only the pipeline from before the rebuild may
 // start.
 func (r requestReader) refuseUnrecognized(ctx context.Context, orders repair.Orders, m *checkpoint.Manifest) error {

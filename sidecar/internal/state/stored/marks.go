@@ -20,11 +20,12 @@ func ReadMarks(from State) readmark.List {
 	return nil
 }
 
-// completeMarks gives the time of the checkpoint to each position without a mark, as to those of an
-// earlier release. The true time cannot be later, so this never stops a job that has lost nothing.
+// completeMarks gives the time of the checkpoint to each position without a mark, as in a manifest
+// that lacks the supplement weir.read_marks. The true time cannot be later, so this never stops a
+// job that has lost nothing.
 //
-// An earlier release has not noted where the first read of a stream ends. Such a stream gets no time,
-// so that its first read lasts up to the present end of the partition.
+// State without marks does not tell where the first read of a stream ends. Such a stream gets no
+// time, so that its first read lasts up to the present end of the partition.
 func completeMarks(from State, marks readmark.List, taken time.Time) (all readmark.List) {
 	outdated := outdatedPlan(from)
 	for _, p := range from.Offsets() {
@@ -43,7 +44,7 @@ func completeMarks(from State, marks readmark.List, taken time.Time) (all readma
 // markedPlanVersion is the first plan version whose jobs store marks.
 const markedPlanVersion = 6
 
-// outdatedPlan returns the plan of a state from a release without marks, or else nil.
+// outdatedPlan returns the plan of a state whose plan version has no marks, or else nil.
 func outdatedPlan(from State) *topology.Blueprint {
 	if version, err := topology.PlanVersionOf(from.Blueprint()); err != nil || version >= markedPlanVersion {
 		return nil

@@ -35,7 +35,7 @@ func (c Checkpoint) sampleStars(ctx context.Context, s *settings.Settings, walk 
 
 	scan := Entries{State: c, Walk: walk}.Steps(ctx, s)
 	return func(home string, joins []string, visit func(verb.Entry) (bool, error)) error {
-		// An earlier release has stored no rates.
+		// A checkpoint of an earlier plan version may lack the rates.
 		if !IsOutdated(c) && (!c.rarelyMatches(joins) || !c.isEditedBy(s)) {
 			return nil
 		}

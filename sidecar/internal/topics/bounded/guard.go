@@ -68,7 +68,7 @@ func CheckStore(ctx context.Context, s *settings.Settings, catalog *checkpoint.C
 }
 
 // Completed reports whether the run with the settings s has finished. The parameter own is the
-// revision of its pipeline. The revisions that earlier releases compute for the same pipeline count
+// revision of its pipeline. The revisions that the same pipeline has in earlier plan versions count
 // too. It fails if the job has finished with another bound or pipeline, because exit status 0 would
 // then be misleading.
 func Completed(ctx context.Context, s *settings.Settings, catalog *checkpoint.Catalog, own string) (bool, error) {

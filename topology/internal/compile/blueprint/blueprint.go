@@ -129,7 +129,7 @@ type Blueprint struct {
 	loading []string
 	// timed tells, for each source with a stored position, whether it had event time.
 	timed map[string]bool
-	// rejectedNonFinite is true if the release that stored the plan could not read NaN as a DOUBLE.
+	// rejectedNonFinite is true if NaN was no valid DOUBLE in the version of the stored plan.
 	rejectedNonFinite bool
 }
 
@@ -164,8 +164,8 @@ type OperatorBlueprint struct {
 	// KeyForm is the version of the rules that have turned the keys into bytes: CanonicalKeyForm, or
 	// 0 for the old rules. Plan.Blueprint sets it where the form matters; see physical/key_rules.go.
 	KeyForm int `json:"key_form,omitempty"`
-	// StateForm is not 0 if an old release has stored the operator's entries in another layout. The
-	// restore must then convert them with released.EntriesOf.
+	// StateForm is not 0 if the operator's entries are stored in an older layout. The restore must
+	// then convert them with released.EntriesOf.
 	StateForm int `json:"state_form,omitempty"`
 	// ExactSums is obsolete, and is neither set nor read. Sums of floats are always exact.
 	ExactSums bool `json:"exact_sums,omitempty"`
@@ -211,9 +211,8 @@ type OperatorBlueprint struct {
 	// Star is set for the last of several joins that have stored their state as a star. Plan version 3
 	// lacks it.
 	Star *star.Layout `json:"star,omitempty"`
-	// KeptBy and RowKeys occur only in plans of an old release (commit d4beb77), and package released
-	// clears them. KeptBy names the top that has stored the rows of this table, and RowKeys is their
-	// top.RowKeys.
+	// KeptBy and RowKeys occur only in plans of version 0, and package released clears them. KeptBy
+	// names the top that has stored the rows of this table, and RowKeys is their top.RowKeys.
 	KeptBy  string `json:"kept_by,omitempty"`
 	RowKeys string `json:"row_keys,omitempty"`
 }
@@ -241,7 +240,7 @@ func Of(g *dag.Graph) *Blueprint {
 	b.readings = readingsIn(g)
 	b.InMillis = g.IsInMillis
 	b.Reordered = g.JoinOrder != ""
-	// Compiler is still nil, so SettingsOf returns the defaults, which need not be stored.
+	// Compiler is still nil, so b.Settings returns the defaults, which need not be stored.
 	if g.Settings != b.Settings() {
 		b.Compiler = new(g.Settings)
 	}
@@ -484,8 +483,8 @@ func (b *Blueprint) NoteOffsets(source string) {
 // NoteSeeks stores the requests that the job has applied to its sources. checkpoint.SeeksIn reads them.
 func (b *Blueprint) NoteSeeks(seeks json.RawMessage) { b.seeks = seeks }
 
-// NoteRejectedNonFinite tells a stored blueprint that its release took NaN and the infinities for
-// record errors.
+// NoteRejectedNonFinite tells a stored blueprint that its plan version took NaN and the infinities
+// for record errors.
 func (b *Blueprint) NoteRejectedNonFinite() { b.rejectedNonFinite = true }
 
 // RejectedNonFinite reports whether NoteRejectedNonFinite was called for b.

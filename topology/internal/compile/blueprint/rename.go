@@ -2,9 +2,9 @@ package blueprint
 
 import "slices"
 
-// An earlier release may have had another name for a step, such as latest-last for latest-top.
-// Package released then renames the step in the stored blueprint. A name occurs in many fields, so
-// a new field that refers to a step may need a line here.
+// A plan of an earlier version may have another name for a step, such as latest-last for
+// latest-top. Package released then renames the step in the stored blueprint. A name occurs in many
+// fields, so a new field that refers to a step may need a line here.
 //
 // ../doc.go defines "backfill".
 

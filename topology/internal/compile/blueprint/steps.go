@@ -13,9 +13,8 @@ import (
 // has its right side as the last name in From.
 
 // stepsOf returns the expression trees of each operator of b, by name, for storing. It returns nil
-// if an operator has no trees, or if they may be incomplete (Partial). That happens with a plan
-// that was stored by release 0.4.0 (commit d4beb77) or earlier. Such a plan describes operators
-// only in prose, from which not all trees can be parsed.
+// if an operator has no trees, or if they may be incomplete (Partial). That happens with a plan of
+// version 0. Such a plan describes operators only in prose, from which not all trees can be parsed.
 func stepsOf(b *Blueprint) map[string]*steps.Step {
 	all := map[string]*steps.Step{}
 	for _, o := range b.Operators {

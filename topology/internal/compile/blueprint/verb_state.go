@@ -13,9 +13,9 @@ import (
 )
 
 // A blueprint describes the state of an operator in one of two ways. A running aggregate has the
-// field State, which the first release already stored. Each other verb with state and each stage
-// has its name in StateKind, and its own JSON in StateSpec. These functions hide the difference.
-// They deal only with descriptions, and never with stored entries.
+// field State, which plans of every version have. Each other verb with state and each stage has its
+// name in StateKind, and its own JSON in StateSpec. These functions hide the difference. They deal
+// only with descriptions, and never with stored entries.
 
 // HasState reports whether the operator has keyed state.
 func (o *OperatorBlueprint) HasState() bool { return o.State != nil || o.StateKind != "" }

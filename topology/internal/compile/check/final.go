@@ -43,10 +43,10 @@ func (c *compilation) requireTablesForFinalRows() {
 	}
 }
 
-// continuesWithoutFinalRows reports whether an older Weir release, from before final rows existed,
-// can continue from the stored table of o. That holds for the pairs of a regular join, and for the
-// results of last_row. Their description in the checkpoint then omits the flag Final, which would
-// make that release refuse the checkpoint after a rollback; see stages.go.
+// continuesWithoutFinalRows reports whether a binary that knows no final rows can continue from the
+// stored table of o. That holds for the pairs of a regular join, and for the results of last_row.
+// Their description in the checkpoint then omits the flag Final, which would make that binary
+// refuse the checkpoint after a rollback; see stages.go.
 func continuesWithoutFinalRows(o *dag.OperatorNode) bool {
 	return o.Rows.State.Pairs || o.Compiled.Traits.LatestWins
 }

@@ -2,10 +2,10 @@ package check
 
 import "github.com/weirstream/weir/topology/internal/compile/written"
 
-// The first four releases cut a TIMESTAMP(6) to milliseconds. A job that began on one of them has
-// such values in its state and its keys, so it must go on cutting them. For a script with such
-// columns, the SQL front end provides a second form of the pipeline, which cuts them. This file
-// compiles that form, and topology.GraphFor selects it for those jobs.
+// A job that began with plan version 0 has cut each TIMESTAMP(6) to milliseconds. It has such
+// values in its state and its keys, so it must go on cutting them. For a script with such columns,
+// the SQL front end provides a second form of the pipeline, which cuts them. This file compiles
+// that form, and topology.GraphFor selects it for those jobs.
 
 // offerMillis sets Graph.InMillis to the graph that cuts timestamps, if the script has such a form
 // and it compiles. Either graph may have alternatives, such as one with reordered joins.

@@ -40,7 +40,7 @@ func (v *verbCompilation) addStages(o written.OperatorSpec) {
 	// time would end with 1. The stage Sequence prevents that by raising the time of the second result.
 	//
 	// A top that keeps only the latest record of a key (Ranked.Latest) gets the stage even if it
-	// sorts. Earlier releases always ran it on arrival, so after an upgrade their results may still
+	// sorts. In a stored plan it may have run on arrival, so after an upgrade its results may still
 	// wait in a step downstream that sorts. New results must not be sorted before those.
 	mayHaveArrived := node.In.Timed && compiled.Traits.Ranked.Latest
 	if (compiled.Arrival || mayHaveArrived) && compiled.Supersedes {
@@ -80,8 +80,8 @@ func handleExpiredRows(node *dag.OperatorNode) {
 	// A verb that works row by row, such as a map, passes the final rows of its input on.
 	node.Out.Final = compiled.MakesFinal || node.In.Final && compiled.Tables == verb.RowByRow
 	if node.Out.Final && node.Rows != nil {
-		// An older release of Weir, which knows no final rows, refuses a checkpoint with State.Final.
-		// To allow a downgrade, the flag stays off for the tables that such a release can read.
+		// A binary that knows no final rows refuses a checkpoint with State.Final. To allow a downgrade,
+		// the flag stays off for the tables that such a binary can read.
 		node.Rows.Build, node.Rows.State.Final = stage.NewFinalRows, !continuesWithoutFinalRows(node)
 	}
 }

@@ -11,7 +11,7 @@ import (
 // One instant has many texts, such as 08:00:00Z and 08:00:00.000Z. The form of a time is its kind
 // and its number of digits. Keys and sort orders go by the text, so a join of two forms would
 // silently match nothing. That is an error if the pipeline declares a form. If all forms come from
-// schemas, it is only a warning, because earlier releases run such pipelines.
+// schemas, it is only a warning, because running jobs may have such pipelines.
 
 const mixedTimes = "times of different forms would be compared as text; " +
 	"declare all of them with one type in the fields of their sources, such as timestamp(6), or use toMillis()"
@@ -23,8 +23,8 @@ func (c *compilation) warnOfMixedTimes(path string) {
 
 // refusedAsText reports whether comparing two operands as texts would give wrong results, as for
 // timestamps with different numbers of digits. The expression's scope then compares them as times.
-// That changes the results of no existing job, because release 0.2.0 refused such a pipeline. sides
-// has the two operands, and its Path is the compared field.
+// That changes the results of no existing job, because no job has ever run such a comparison as
+// text. sides has the two operands, and its Path is the compared field.
 func (v *verbCompilation) refusedAsText(sides expression.Comparison) bool {
 	return len(v.faults) == 0 && sides.Path != "" && textMismatch(copiedTypesOf(v.graph), v.node, sides) != ""
 }

@@ -69,8 +69,8 @@ func (o *OperatorNode) projectsForJoins() bool {
 }
 
 // program returns the version of e that the step runs. If stored keys were made from e by the rules
-// of an earlier release, KeyRules selects the version with those rules, so that the keys stay the
-// same. If s.Excused is set, all errors of the program are excused.
+// of key form 0, KeyRules selects the version with those rules, so that the keys stay the same. If
+// s.Excused is set, all errors of the program are excused.
 func (s StepSetup) program(e verb.Expression) *expression.Program {
 	p := s.KeyRules.Program(ProgramOf(e))
 	if s.Excused && p != nil {

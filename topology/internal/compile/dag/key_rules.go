@@ -20,8 +20,8 @@ import (
 // KeyRules chooses between the current and the legacy program of each expression of a plan.
 type KeyRules struct {
 	Graph *Graph
-	// Basic is true for a plan that imitates an early release of Weir (commit 3763dbf), which had only
-	// form 0. No job runs such a plan; see topology.NewBasicPlan.
+	// Basic is true for a basic plan, which has only form 0. No job runs such a plan; see
+	// topology.NewBasicPlan.
 	Basic bool
 	// Canonical names the operators with key form 1, among those where the form matters.
 	Canonical []string

@@ -40,7 +40,7 @@ const (
 	RoleMerge      Role = "merge"      // merges the results of a foreign-key join
 	RoleNumber     Role = "number"     // numbers the results of each record
 	RoleSequence   Role = "sequence"   // keeps the results of each key in order
-	RoleBatch      Role = "batch"      // passes an aggregate's merged rows on; earlier releases merged them here
+	RoleBatch      Role = "batch"      // passes merged rows on; stored revisions cover it, see lower/batch.go
 	RolePositions  Role = "positions"  // drops the records that later ones of their key have overtaken
 	RoleRows       Role = "rows"       // stores the rows of a table
 	RoleNet        Role = "net"        // holds the last change of each key for a sink

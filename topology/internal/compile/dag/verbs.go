@@ -176,9 +176,9 @@ func (r *Registry) readOnlyVerbs() []verb.Verb {
 	return r.all
 }
 
-// reservedVerbs are the built-in verbs that no added verb can replace: those that Weir 0.2.0 had.
-// The list must not grow. A Go program may have given its own verb the name of a built-in verb that
-// came later, and reserving that name would break the program.
+// reservedVerbs are the built-in verbs that no added verb can replace. The list must not grow. A Go
+// program may have given its own verb the name of a built-in verb that came later, and reserving
+// that name would break the program.
 var reservedVerbs = strings.Fields("filter map set flat_map route aggregate deduplicate join top process call")
 
 // Replaces reports whether an added verb displaces the built-in verb called name. It does so by

@@ -20,7 +20,7 @@ import (
 // Unchanged returns the topics for which both pipelines have the same query. The names of operators
 // do not count, and neither do the columns of a view that the query does not read.
 func Unchanged(before, now *blueprint.Blueprint) map[string]bool {
-	// Old releases describe operators only in prose. Give both blueprints comparable expression
+	// Plans of version 0 describe operators only in prose. Give both blueprints comparable expression
 	// trees.
 	before, now = released.WithSteps(before, now)
 	q := queries{before: before, now: now, known: map[[3]string]bool{}}

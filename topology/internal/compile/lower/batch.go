@@ -23,7 +23,7 @@ import (
 //
 // Nothing is held across a checkpoint, so merging can be turned on or off at any restart without a
 // change of state. Some reasons not to merge are known only when an attempt starts; see
-// physical.Merges.
+// physical.Plan.Merges.
 
 // mergeVerb allows the aggregate o to merge its results, which means that it emits only the last
 // one of each key before a checkpoint barrier. The step of its verb must be the last one in the
@@ -131,9 +131,9 @@ func keepsOneRecord(o *dag.OperatorNode) bool {
 }
 
 // batch adds the step NAME.batch behind the aggregate o, if netting has chosen o for it. The step
-// only passes on the rows that the verb has merged. Earlier releases merged in that step, so it is
-// part of their plans. revision.Earlier computes the digests of those plans from today's steps, and
-// would not recognize an unchanged pipeline without it.
+// only passes on the rows that the verb has merged. The step is part of the plans whose digests are
+// stored in revisions. revision.Earlier computes those digests from today's steps, and would not
+// recognize an unchanged pipeline without it.
 func (p *planner) batch(o *dag.OperatorNode, s *stream) *stream {
 	if !p.batched[o.Name] {
 		return s

@@ -16,7 +16,7 @@ import (
 
 // withoutUnknownDeletions returns s, the stream called from, for a reader that is no copy.
 func (p *planner) withoutUnknownDeletions(from string, s *stream) *stream {
-	// A basic plan must keep the steps of its release.
+	// A basic plan must keep its steps, because stored revisions have its digest.
 	if !s.unknownDeletions || !p.full {
 		return s
 	}

@@ -100,7 +100,7 @@ func (p *planner) deadLetters() {
 	}
 	for _, r := range p.refusals {
 		rejections := p.rejections(r.policies, func(topic string) []physical.Target {
-			// A basic plan, which is that of release 3763dbf, has no edges for refused records.
+			// A basic plan has no edges for refused records.
 			if !p.full {
 				return nil
 			}

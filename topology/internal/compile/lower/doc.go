@@ -20,7 +20,7 @@
 //	stamp       The time by which steps sort a record (its due time), and a tie-breaker (its origin).
 //	shortcut    An optimization that changes what an operator stores; see dag/shortcuts.go.
 //	backfill    The scan of a stored table that computes a new or changed reader after an edit.
-//	basic plan  The plan that an early release of Weir, commit 3763dbf, makes of the pipeline. No
+//	basic plan  The plan without the steps and edges that exist only to check records. No
 //	            job runs it; package revision uses it to identify a pipeline. Any other plan is full.
 //
 // Each physical.Step has two texts. Does describes its work, and Takes its input. Instances compare

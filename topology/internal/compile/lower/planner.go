@@ -31,7 +31,8 @@ import (
 
 // NewPlan lays a graph out over subtasks. groups is the number of key groups, and 0 lets NewPlan
 // choose it. For a topic in widths, the job writes only that many partitions, although the topic
-// has grown. full is false for a basic plan, which reproduces that of release 3763dbf.
+// has grown. full is false for a basic plan, whose digest identifies the pipeline in stored
+// revisions.
 func NewPlan(
 	graph *dag.Graph, partitions, widths Partitions, subtasks, groups int, full bool,
 ) (*physical.Plan, error) {
@@ -68,7 +69,7 @@ func NewPlan(
 // need the steps of the whole pipeline. formerOutputs adds the topics of removed sinks, which can
 // refuse records too, so it precedes deadLetters. Both add outputs, so they precede markNettedOutputs.
 func (p *planner) layOut() {
-	// A basic plan must keep the steps of its release, which had no netting.
+	// A basic plan has no netting, because stored revisions have its digest.
 	if p.full {
 		p.netted = netting.Decide(p.graph)
 		p.reordered = reorder.Decide(p.graph)
@@ -390,9 +391,9 @@ func (p *planner) verbStep(o *dag.OperatorNode, v dag.Validation) physical.Step 
 	if o.Compiled.Traits.LatestWins {
 		st.Does += "; the latest row wins"
 	}
-	// A basic plan must reproduce the plan of release 3763dbf. A verb with InOrderWithExpiry
-	// needs watermarks only to remove expired state, so in a basic plan it gets none unless its
-	// input has event time.
+	// A basic plan must not change, because stored revisions have its digest. A verb with
+	// InOrderWithExpiry needs watermarks only to remove expired state, so in a basic plan it gets none
+	// unless its input has event time.
 	st.Timed = o.UsesWatermarks() && (p.full || o.In.Timed || o.Compiled.Time != verb.InOrderWithExpiry)
 	st.EventTime, st.Async = o.Out.Timed, o.Compiled.Async
 	st.SetPartials(partials(o))

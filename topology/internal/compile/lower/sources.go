@@ -89,8 +89,8 @@ func (p *planner) sourcesOf(node *dag.SourceNode) (list []physical.Source) {
 	source.Filled = node.Fill != nil
 	source.DatesDeletes = node.DatesDeletes()
 	source.Writers = p.graph.SourcesWriting(node.Topic)
-	// A TTL downstream needs a watermark. Without event time, it is estimated from Kafka
-	// timestamps. A plan for release 3763dbf (not full) has no such estimate.
+	// A TTL downstream needs a watermark. Without event time, it is estimated from Kafka timestamps. A
+	// basic plan (not full) has no such estimate.
 	if node.Time == nil && p.full && node.Demand.Expiry {
 		source.Time = dag.EstimatedTiming()
 	}

@@ -55,7 +55,7 @@ func (p *planner) sinkStream(k *dag.SinkNode, from string, key *dag.KeyChange) *
 	if key != nil {
 		return p.rekey(name, key, s, v)
 	}
-	// A basic plan, which is that of release 3763dbf, has no step that only validates.
+	// A basic plan has no step that only validates.
 	if v == dag.ValidateNone || !p.full {
 		return s
 	}

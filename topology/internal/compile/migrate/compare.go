@@ -36,7 +36,7 @@ import (
 // that need the order of time, is listed right after its original if it has state. sameKeys reports
 // whether the user has declared that an operator's new key expression yields the same keys.
 func Compare(before, now *blueprint.Blueprint, sameKeys func(operator string) bool) decision.List {
-	// If an earlier release has stored the plan, convert it to the form of this release first.
+	// If the stored plan has an earlier version, convert it to the current one first.
 	conversion := match.Released(before, now)
 	c := match.Plans(conversion.Before, conversion.Now)
 	rules.Apply(c, sameKeys)

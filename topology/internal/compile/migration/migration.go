@@ -1,8 +1,8 @@
 // Package migration runs and combines the migrations that verbs provide for their stored entries.
 //
 // A verb.Migration is a set of optional callbacks that rewrite state entry by entry, for example to
-// add an empty sum beside each stored count. One restore may need several in a row: first from the
-// layout of an earlier release, and then for the edit. [Chain] joins them.
+// add an empty sum beside each stored count. One restore may need several in a row: first from an
+// older layout, and then for the edit. [Chain] joins them.
 package migration
 
 import "github.com/weirstream/weir/topology/verb"

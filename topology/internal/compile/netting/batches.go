@@ -39,8 +39,8 @@ func (s Sinks) Mergeable(g *dag.Graph, taken dag.Shortcuts) map[string]bool {
 
 // Batched returns the aggregates that get the step NAME.batch, which merges their results. They are
 // the running totals among Mergeable for which neither their own results nor those of any operator
-// downstream have event time. This function must keep choosing the same aggregates as earlier
-// releases did; lower/batch.go tells why.
+// downstream have event time. This function must keep choosing the same aggregates, because stored
+// revisions depend on them; lower/batch.go tells why.
 func (s Sinks) Batched(g *dag.Graph, taken dag.Shortcuts) map[string]bool {
 	unneeded, batched := s.unneeded(g, taken, readsOnlyCurrentRows), map[string]bool{}
 	for i := range g.Operators {

@@ -41,8 +41,8 @@ type Destination struct {
 	columns *keyed.Reshaping
 	// convert is nil if the stored values fit the step. The pointer keeps a Destination comparable.
 	convert *func(stored []byte) ([]byte, error)
-	// former is set if the stored rows are results of a top-N in the encoding of an old release;
-	// see destination_ranked.go. That conversion runs before convert.
+	// former is set if the stored rows are results of a top-N in the encoding of plan version 0; see
+	// destination_ranked.go. That conversion runs before convert.
 	former *packed.FormerRows
 	// exchanged caches followsExchange by source. It is a pointer for the same reason as convert.
 	exchanged *map[int32]bool
@@ -104,10 +104,10 @@ func (p *Plan) Destinations(targets []Target) (names []string) {
 // A prefix or a suffix of name marks records that need special treatment:
 //   - Held errors: failures of table rows, to which on_error applies only if the row is not
 //     replaced before the checkpoint (package failing).
-//   - The results of a top-N in the encoding of an old release.
+//   - The results of a top-N in the encoding of plan version 0.
 //   - Partial results of a combiner.
 //   - Records whose step gains or loses event time in an edit.
-//   - Records of an old release, which made one call for SELECT token(), token(), and so lack the
+//   - Records of plan version 0, which has one call for SELECT token(), token(), and so lack the
 //     column of the second call.
 func (p *Plan) Destination(name string) (d Destination, ok bool) {
 	if strings.HasPrefix(name, ErrorsPrefix) {

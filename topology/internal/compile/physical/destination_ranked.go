@@ -9,10 +9,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 )
 
-// The releases up to 0.4.0 (commit d4beb77) passed the rows of a top-N on as JSON objects, or in
-// other wrappers. Today they are typed rows. A checkpoint of such a release may have in-flight
-// records in the old form. Package released appends a description of that form to the name of their
-// destination. This file reads it back, and converts the records at the restore.
+// Plans of version 0 pass the rows of a top-N on as JSON objects, or in other wrappers. In later
+// versions they are typed rows. A checkpoint with such a plan may have in-flight records in the old
+// form. Package released appends a description of that form to the name of their destination. This
+// file reads it back, and converts the records at the restore.
 //
 // A stored {"id":7,"price":30}, for example, becomes the row (7, 30). A destination is the name of
 // the step that is to get the records; see destination.go.

@@ -13,10 +13,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Releases up to 0.4.0 (commit d4beb77) made one call for SELECT token(), token(). Today the second
-// call is an operator of its own, called a repeat, with its own result column. In-flight records
-// from such a release lack that column. This file adds it at the restore, with the result of the
-// first call. Package released/internal/repeats does the same for stored state.
+// Plans of version 0 have one call for SELECT token(), token(). In later versions the second call
+// is an operator of its own, called a repeat, with its own result column. The in-flight records of
+// version 0 lack that column. This file adds it at the restore, with the result of the first call.
+// Package released/internal/repeats does the same for stored state.
 //
 // ../doc.go defines "in-flight record". A destination is here the step that such records were about
 // to enter. A checkpoint stores them under a name that describes that step and its input columns.

@@ -108,7 +108,7 @@ func (d *Destination) AddedColumns() []string {
 // stores several copies of its table, a change of that table is returned once for each copy; see
 // table_copies.go.
 func (d *Destination) Convert(records []record.Record) []record.Record {
-	// d.former is set for the results of a top-N in the encoding of an old release; see
+	// d.former is set for the results of a top-N in the encoding of plan version 0; see
 	// destination_ranked.go. They get today's encoding first, which d.convert expects.
 	if d.former != nil {
 		records = rewritten(records, d.rewriteFormerRows())

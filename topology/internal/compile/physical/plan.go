@@ -249,7 +249,7 @@ type Rejection struct {
 }
 
 // Inherited returns r for a source that has no on_error of its own. The description of the plan omits
-// it. Releases that let such a source fail then describe the same plan, and can share a cluster.
+// it, so that it does not change the digest of the plan.
 func Inherited(r Rejection) Rejection {
 	r.inherited = true
 	return r

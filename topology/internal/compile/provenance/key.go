@@ -137,7 +137,7 @@ func (l *Lineage) sideKey(o *blueprint.OperatorBlueprint, side int) Identity {
 	switch key := o.Step.Keys[side]; {
 	case key.Given():
 		return l.tree(key.Typed(), nil, func(p part) Identity { return l.read(streams, p) })
-	// The plan of an old release may not show that o sets a key.
+	// A plan of version 0 may not show that o sets a key.
 	case o.Step.Partial:
 		return nil
 	}

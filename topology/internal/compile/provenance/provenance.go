@@ -12,7 +12,7 @@
 // The package uses these terms; ../doc.go has more:
 //   - A blueprint is the description of a pipeline that checkpoints store. Each of its operators
 //     has a steps.Step, which tells with expression trees what the operator computes.
-//   - A step is Partial if it was parsed from the plan of an old release, and so lacks types and
+//   - A step is Partial if it was parsed from a plan of version 0, and so lacks types and
 //     perhaps keys.
 //   - A lookup is a join that adds the current row of a table to each record of a stream.
 //   - An added verb is one from a Go program that embeds Weir.
@@ -61,7 +61,7 @@ func Value(b *blueprint.Blueprint, streams []string, e steps.Tree) *Term {
 
 // KeyValue returns what the key of o computes from the records of the sources. It walks upstream to
 // the operator that sets the key. The result is nil if it first meets a source, a union, a verb
-// that changes the key of its results, or an old release's step (Partial) with an unknown key.
+// that changes the key of its results, or a step of plan version 0 (Partial) with an unknown key.
 func KeyValue(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *Term {
 	for !o.Step.Keys[verb.Left].Given() {
 		if o.Step.Partial || len(o.From) != 1 {

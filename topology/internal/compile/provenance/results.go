@@ -21,7 +21,7 @@ import (
 
 // resultKey returns the identity of the key of the results of o. An empty Step.ResultKey normally
 // means that the results keep the key by which the verb processes its records. In a Partial step it
-// proves nothing, because the plan of an old release lacks that field.
+// proves nothing, because a plan of version 0 lacks that field.
 func (l *Lineage) resultKey(o *blueprint.OperatorBlueprint) Identity {
 	switch s := o.Step; {
 	// An aggregate is the exception, because its results always have the key of their group.

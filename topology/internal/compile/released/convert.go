@@ -7,7 +7,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/released/internal/repeats"
 )
 
-// An earlier release may have compiled the same script to other steps: a top and a map, for
+// A plan of an earlier version may have other steps for the same script: a top and a map, for
 // example, where today one top does. Comparing those plans would report an edit that the user never
 // made. Convert first rewrites the stored plan into today's steps. The result also knows how to
 // rewrite the state to match; see state.go.
@@ -55,8 +55,8 @@ func convertRankings(c *Conversion) { c.Before, c.rankings = rankings.Convert(c.
 // deriveStepsFromProse parses descriptions such as "filter total > 0" into typed steps.
 func deriveStepsFromProse(c *Conversion) { c.Before, c.Now = WithSteps(c.Before, c.Now) }
 
-// addRepeatedCalls adds an operator for the second call in SELECT token(), token(), for which old
-// releases made one call.
+// addRepeatedCalls adds an operator for the second call in SELECT token(), token(), for which plans
+// of version 0 have one call.
 func addRepeatedCalls(c *Conversion) {
 	c.WithoutRepeats = c.Before
 	c.Before, c.repeats = repeats.Add(c.Before, c.Now, c.sameSteps)
@@ -72,8 +72,8 @@ func WithSteps(stored, now *blueprint.Blueprint) (_, _ *blueprint.Blueprint) {
 }
 
 // Unabridged helps to compare the key of a stored operator (was) with that of its successor (is). A
-// plan describes each key by its meaning, which is its formula in terms of source fields. Old
-// releases stored that text in full, and today a very long one is shortened with a digest.
-// Unabridged reports whether the first is such a long text and the second is shortened, in which
-// case they can differ without an edit.
+// plan describes each key by its meaning, which is its formula in terms of source fields. A plan of
+// version 0 has that text in full, and in later versions a very long one is shortened with a
+// digest. Unabridged reports whether the first is such a long text and the second is shortened, in
+// which case they can differ without an edit.
 func Unabridged(was, is *blueprint.OperatorBlueprint) bool { return prose.Unabridged(was, is) }

@@ -17,15 +17,15 @@ import (
 //
 //	SELECT *, ROW_NUMBER() OVER (PARTITION BY id ORDER BY ts DESC) AS n FROM users  -- keep n = 1
 //
-// An old release may have run that as two steps: latest-last.order sorted the records by time, and
-// the aggregate latest-last stored the last row of each id. Today the single step latest-top does
+// A plan of version 0 may run that as two steps: latest-last.order sorts the records by time, and
+// the aggregate latest-last stores the last row of each id. Today the single step latest-top does
 // both, so its entries must be made from those of the two old steps. A stored step that supplies
 // entries in this way is called a holder.
 //
-// The second is for repeated calls, or repeats. For SELECT token(), token(), old releases called
-// the function once and used the result twice. Today the second call, the repeat, is an operator of
-// its own. The checkpoint has no rows for it, so they are copied from those of the first call,
-// which is its holder.
+// The second is for repeated calls, or repeats. For SELECT token(), token(), a plan of version 0
+// calls the function once and uses the result twice. Today the second call, the repeat, is an
+// operator of its own. The checkpoint has no rows for it, so they are copied from those of the
+// first call, which is its holder.
 //
 // Where both apply, the conversion of rankings comes first. The packages internal/rankings and
 // internal/repeats have the details. ../doc.go defines "in-flight record" and "top".
@@ -72,9 +72,9 @@ func (c Conversion) Destination(stored string) string { return c.rankings.Destin
 // call. Any other name is returned unchanged.
 func (c Conversion) DestinationWithRepeats(name string) string { return c.repeats.Destination(name) }
 
-// EntriesOf returns the migration for an operator whose entries an old release has encoded in
-// another layout, which Parse notes in o.StateForm. A restore runs it before any migration that an
-// edit needs. The result is the zero value if the layout is current.
+// EntriesOf returns the migration for an operator whose entries are stored in an older layout,
+// which Parse notes in o.StateForm. A restore runs it before any migration that an edit needs. The
+// result is the zero value if the layout is current.
 func EntriesOf(o *blueprint.OperatorBlueprint) verb.Comparison {
 	for _, v := range versions {
 		if convert := v.entries[o.StateForm]; convert != nil {

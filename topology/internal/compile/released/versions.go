@@ -1,4 +1,4 @@
-// Package released converts the plans that earlier releases have stored, and the entries and in-flight
+// Package released converts the stored plans of earlier versions, and the entries and in-flight
 // records that belong to them. The table versions lists the conversions. Their code is in internal
 // packages, so the rest of the compiler can reach it only through this one.
 //

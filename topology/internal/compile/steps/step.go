@@ -84,8 +84,8 @@ type Step struct {
 	Arrival   bool `json:"arrival,omitempty"`
 	Immediate bool `json:"immediate,omitempty"`
 
-	// Partial is true for a step that was parsed from the prose of an old release's plan. A zero
-	// element of Keys is then unknown.
+	// Partial is true for a step that was parsed from the prose of a plan of version 0. A zero element
+	// of Keys is then unknown.
 	Partial bool `json:"-"`
 }
 

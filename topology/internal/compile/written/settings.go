@@ -25,8 +25,8 @@ type Settings struct {
 }
 
 // SettingsOr returns given, or the defaults for a value of optimizer.sql_rules if given is nil.
-// Pipeline files and checkpoints of earlier releases lack the section compiler, and imply their
-// settings by that number. Other code should read the settings, and not that number.
+// Pipeline files and checkpoints that lack the section compiler imply their settings by that
+// number. Other code should read the settings, and not that number.
 func SettingsOr(given *Settings, sqlRules int) Settings {
 	switch {
 	case given != nil:

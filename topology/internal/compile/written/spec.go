@@ -69,8 +69,8 @@ type Spec struct {
 	// InKeyOrder is the form whose lookup joins keep the records of a declared key in order. It is
 	// nil unless the lookups, as they are written, would lose that order.
 	InKeyOrder *Form
-	// InMillis is the form that cuts timestamps to milliseconds, as the first four releases did. It
-	// is nil unless the script has finer timestamps.
+	// InMillis is the form that cuts timestamps to milliseconds, for the jobs that began with plan
+	// version 0. It is nil unless the script has finer timestamps.
 	InMillis *Form
 	// SQLRules is the version of the rules that made the pipeline from a SQL script, or 0.
 	SQLRules int

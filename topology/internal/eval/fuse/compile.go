@@ -190,8 +190,8 @@ func (r *Run) column(p *expression.Program, t row.Type, in typed.Input) column {
 	return store(&r.builder, r.compile(p, in), t)
 }
 
-// rekey compiles step.Rekey, and writes the key in canonical form. A key with the rules of the
-// first release (expression.Program.Legacy) has no instructions, so it is never fused.
+// rekey compiles step.Rekey, and writes the key in canonical form. A key with the rules of key form
+// 0 (expression.Program.Legacy) has no instructions, so it is never fused.
 func (r *Run) rekey(key *typed.Register) bool {
 	return r.builder.Emit("", func(*typed.Register) typed.Instruction {
 		var buf []byte

@@ -51,7 +51,7 @@ func (n nonFinite) before(rest []byte) []byte {
 }
 
 // add counts x, which is not finite. It reports false for the retraction of a value that was never
-// added, as for a row that an earlier release has rejected.
+// added, as for a row that was rejected under a plan version before 5.
 func (n *nonFinite) add(x float64, weight int64) bool {
 	i := 0
 	switch {

@@ -26,7 +26,7 @@ func (o *Operator) Advance(w record.Watermark, b *record.Batch) (p verb.Progress
 	if !o.ctx.Timed && o.ctx.Pace.TTL > 0 { // the wall clock must not expire the keys of a backlog
 		w.Time = min(w.Time, w.Front.Settled)
 	}
-	// State from an old release may have times that are off by the skew; see former_skew.go.
+	// State of plan version 1 may have times that are off by the skew; see former_skew.go.
 	if o.skew.millis > 0 {
 		w = o.allowForSkew(w)
 	}

@@ -130,7 +130,7 @@ func (c *Call) Elapsed(t int64) int64 {
 // Aged returns the time by which a handler judges whether stored rows have expired for a record of
 // the time t. That is normally t. If an edit has changed the clock since the record was queued, t
 // cannot be compared with the rows' times, so the result is one at which no row has expired
-// (carried.go). If an old release has stored the rows, their times may be off by FormerSkew, so the
+// (carried.go). If the rows are of plan version 1, their times may be off by FormerSkew, so the
 // result is earlier by that much (former_skew.go).
 func (c *Call) Aged(t int64) int64 {
 	if c.Carried() {

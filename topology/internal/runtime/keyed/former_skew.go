@@ -2,10 +2,10 @@ package keyed
 
 import "github.com/weirstream/weir/record"
 
-// Today each row with a TTL stores when it reached Kafka (arrival.go). Releases with plan version 1
-// stored only one number for the operator, the skew: how far apart the clocks of its sources were.
-// An operator that restores such a skew extends its TTLs by it, so that no row of that version
-// expires early. It does so for one TTL after the restore.
+// Each row with a TTL stores when it reached Kafka (arrival.go). State of plan version 1 has only
+// one number for the operator, the skew: how far apart the clocks of its sources were. An operator
+// that restores such a skew extends its TTLs by it, so that no row of that version expires early.
+// It does so for one TTL after the restore.
 
 // formerSkew is a restored skew. millis is its size, and until is the wall-clock time at which it
 // ends, one TTL after the restore.

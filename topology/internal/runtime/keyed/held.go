@@ -24,7 +24,7 @@ import (
 //
 // Items with the same time leave key by key. While a table is loading (Options.Holds), the records
 // of different keys must keep their order too, so the sequence number is added to their time as
-// well. Releases with plan version 2 did not add it.
+// well. The held records of plan version 2 lack it.
 
 // afterHeld returns a time after all held records, and before every event time.
 func (o *Operator) afterHeld() int64 {

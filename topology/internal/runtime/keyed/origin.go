@@ -12,8 +12,8 @@ import (
 // the result within that call. It needs no stored counter, because it names the cause.
 //
 // The results of one key sort in the order in which they were emitted. That also holds after an
-// upgrade. The origins that earlier releases have stored begin with the key. UTF-8 text never has
-// bytes as high as these, so for a key that is text, the old origins sort before the new ones.
+// upgrade. Stored origins of the older form begin with the key. UTF-8 text never has bytes as high
+// as these, so for a key that is text, the old origins sort before the new ones.
 const (
 	// byRecord is followed by the origin of the record.
 	byRecord byte = 0xfd + iota

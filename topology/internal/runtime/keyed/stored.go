@@ -47,9 +47,9 @@ func appendProgress(dst []byte, emitted uint32, cursor []byte) []byte {
 // changed pipeline may number its sources differently.
 //
 // Weir's internal headers are stored in the field of the source's name, after that name and the
-// byte endOfName. If they were among the other headers, an earlier release that restores the
-// checkpoint would write them to topics. As it is, that release reads the whole field as the name
-// of an unknown source, and processes the record without the internal headers.
+// byte endOfName. If they were among the other headers, a binary that knows no internal headers
+// would write them to topics after a restore. As it is, that binary reads the whole field as the
+// name of an unknown source, and processes the record without the internal headers.
 func AppendRecord(dst []byte, r *record.Record, sources []string) []byte {
 	return append(appendRecordHead(dst, r, sources), r.Value...)
 }

@@ -18,9 +18,9 @@ import (
 // handler gets the values. In this file, records are tied if they have the same key and due time.
 
 // tombstoneSortKey is the sort key of a queued tombstone. The sort key of a value never begins with
-// a zero byte. The second byte is not 0, because of hasArrivalOrder. It is not 1 either: earlier
-// releases have queued tombstones without a sort key, and an origin from those can begin with a key
-// whose zero bytes are escaped as 0 1.
+// a zero byte. The second byte is not 0, because of hasArrivalOrder. It is not 1 either: state
+// before plan version 4 has queued tombstones without a sort key, and an origin from those can
+// begin with a key whose zero bytes are escaped as 0 1.
 const tombstoneSortKey = "\x00\x02"
 
 // maxTiedTombstones limits the tombstones that wait in memory. If more are tied, the earliest pass

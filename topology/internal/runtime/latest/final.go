@@ -58,9 +58,9 @@ func (o *operator) end(c *keyed.Call, stored []byte) (err error) {
 		return err
 	}
 
-	// The record that declares the result final also carries that result. After a rollback, release
-	// 0.3.0 may find the record in a checkpoint. That release does not know FinalSide, and takes the
-	// record for a harmless update to the same row. Without a value, it would be a deletion.
+	// The record that declares the result final also carries that result. After a rollback, a binary
+	// that does not know FinalSide may find the record in a checkpoint. It takes the record for a
+	// harmless update to the same row. Without a value, it would be a deletion.
 	final := c.Blank()
 	if final.Value, err = o.form.Result(c, stored); err != nil {
 		return err

@@ -147,7 +147,7 @@ func (s *rows) order(id []byte) error {
 
 // lastInOrder returns the row with the greatest version. If the index has no sorting entry, it
 // returns the row whose ID is fallback. It deletes the sorting entries of rows that are gone, which
-// an old release can leave behind; see rows.go.
+// a binary that maintains only the first tree can leave behind; see rows.go.
 func (s *rows) lastInOrder(fallback []byte) (placed, error) {
 	for {
 		var first btree.Entry

@@ -26,8 +26,9 @@ import (
 //
 // A row gets its entry 'o' once the key has a second row.
 //
-// Release 0.3.0 maintains only the first tree. In state that it has written, a row may have no
-// version, which makes it the oldest, and the index may name a row that is gone.
+// The oldest form of the state has only the first tree, and a binary that knows only that form
+// leaves the index alone. In state that it has written, a row may have no version, which makes it
+// the oldest, and the index may name a row that is gone.
 const (
 	indexTree                            = 0
 	versionEntry, orderEntry, finalEntry = 'v', 'o', 'f'

@@ -10,8 +10,8 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// A ranking, such as SQL's ROW_NUMBER, keeps the first N rows of each key. Today the verb top
-// computes it, and emits plain rows. Earlier releases used several steps, which wrapped each row in
+// A ranking, such as SQL's ROW_NUMBER, keeps the first N rows of each key. The verb top computes
+// it, and emits plain rows. Plans of version 0 have several steps instead, which wrap each row in
 // JSON. A checkpoint can still have such values, in the state of later steps or in waiting records.
 // This file unwraps them into plain rows.
 

@@ -16,8 +16,8 @@ type Clock struct {
 	// the latest time at which such a record has counted. If it is old, a timer need not check
 	// whether such a record has extended the life of its key. See keyed.Call.NoteRenewed.
 	Renewed int64
-	// Skew is how far apart the clocks of the sources were, in milliseconds. Only releases with
-	// plan version 1 have set it; see keyed/former_skew.go.
+	// Skew is how far apart the clocks of the sources were, in milliseconds. Only state of plan
+	// version 1 has it; see keyed/former_skew.go.
 	Skew int64
 	// Slowest is the last record of the partition whose event times are furthest behind their
 	// Kafka timestamps; see keyed/slowest.go.

@@ -33,10 +33,10 @@ func (d *Dates) Attach(stage verb.Operator) {
 	}
 }
 
-// datePartition saves space for a row that has a date but no version, as after an operator. Its
-// date is stored in the three numbers of the version, with this value as the partition. Release 0.3.0
-// (commit 23b9540) ignores the versions of such rows, so it can still read them. Any other row has
-// its date in the extension; see extension.go.
+// datePartition saves space for a row that has a date but no version, as after an operator. Its date
+// is stored in the three numbers of the version, with this value as the partition. A binary that
+// knows no dates ignores the versions of such rows, so it can still read them. Any other row has its
+// date in the extension; see extension.go.
 const datePartition = -2
 
 func (s *storedRow) dated() bool { return s.date != latest.Version{} }

@@ -11,9 +11,9 @@ import (
 // Kafka keys for one primary key (claims.go), and a second version for joins by event time
 // (versions.go).
 //
-// A stored row has a place for storedRow.emitted, the row that the readers have got so far. Earlier
-// releases ignore that place unless the row is pending (see below). With extendedFlag, it holds the
-// extension instead, so that those releases can still read the row.
+// A stored row has a place for storedRow.emitted, the row that the readers have got so far. A
+// binary that knows no extensions ignores that place unless the row is pending (see below). With
+// extendedFlag, it holds the extension instead, so that such a binary can still read the row.
 //
 // The stored form begins with extensionVersion and overtakenOffset as varints. Three fields with their
 // lengths follow: the claims, the change from emittedOvertaken to overtaken, and a change from nil to

@@ -42,8 +42,8 @@ type Update struct {
 	Final bool
 	// Row is the joined row, and nil if there is none.
 	Row []byte
-	// emitted is true for a stored update whose Row was dropped, because the stage Rows has it.
-	// Releases with plan version 1 never set it.
+	// emitted is true for a stored update whose Row was dropped, because the stage Rows has it. State
+	// of plan version 1 never has it.
 	emitted bool
 }
 

@@ -23,7 +23,7 @@ import (
 // of a sum count the open moves; see countMoves.
 type Move int64
 
-// AnyMove is a move without a hash. Releases up to plan version 2 use it for every move.
+// AnyMove is a move without a hash. Up to plan version 2, every move has this form.
 const AnyMove Move = 1
 
 // MoveSize is the number of bytes that Move.Append adds.

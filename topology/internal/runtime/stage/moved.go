@@ -26,11 +26,12 @@ import (
 // A change that is ordered by its timestamp needs no offset, because those of one partition come in
 // order. The field offset then holds a negative number that identifies the topic, its tag, and due
 // is the greatest timestamp of the key in the partition. If the source later orders its changes by
-// due time, any change replaces a row with a negative offset. That is so in earlier releases too.
+// due time, any change replaces a row with a negative offset. A binary that knows no tags does the
+// same.
 type version struct{ partition, offset, due int64 }
 
 // noVersion is the version of an absent row, and of a row that is the result of an operator, and so
-// has no source record. Earlier releases also store it after a source without event time.
+// has no source record. Older state also has it after a source without event time.
 var noVersion = version{partition: -1, offset: -1}
 
 // onlyTopic is the topic tag of a source without a pattern.

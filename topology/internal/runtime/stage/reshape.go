@@ -23,7 +23,8 @@ func (s *State) Reshaped(inputs []*keyed.Reshaping) verb.State {
 }
 
 // Reshape implements keyed.Reshaper. It also handles the stage Merge, although Reshaped refuses that
-// for an edit: package released calls Reshape directly, to convert the rows of an earlier release.
+// for an edit: package released calls Reshape directly, to convert the rows of an earlier plan
+// version.
 func (s *State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
 	in := inputs[0]
 	if s.Kind == Merge {

@@ -12,7 +12,7 @@ import (
 
 // The stage Rows squeezes the JSON rows of a source and the typed results of a join, which make up
 // most of a job's state; see package squeeze. A flag marks each such entry. So squeezed and whole
-// rows can share a table, and the row of an earlier release is squeezed at its next change.
+// rows can share a table, and a row that was stored whole is squeezed at its next change.
 
 // namesTable has, for each key group, a list with the templates of its JSON rows. The name sorts
 // before rowsTable, so a walk through the entries meets each template before the rows that need it.

@@ -52,9 +52,9 @@ type State struct {
 	// converts the stored rows, whereas most derived tables are computed again. Such rows may also
 	// expire without a message to the readers.
 	Pairs bool `json:"pairs,omitempty"`
-	// Final is true if the stage Rows emits final changes: a row whose TTL has ended leaves the
-	// stage, but stays in the results. Release 23b9540 could not continue from such state. It does
-	// not know this JSON member, and so refuses the state.
+	// Final is true if the stage Rows emits final changes: a row whose TTL has ended leaves the stage,
+	// but stays in the results. A binary that knows no final changes could not continue from such
+	// state. It does not know this JSON member either, and so refuses the state.
 	Final bool `json:"final,omitempty"`
 	// Borrowed is true if the operator before the stage Rows stores the rows; see borrowed.go.
 	Borrowed bool `json:"borrowed,omitempty"`

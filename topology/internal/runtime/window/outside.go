@@ -9,7 +9,7 @@ import (
 // A hopping window keeps the panes of a key together in one entry, its pack; see pack.go. A pane
 // can also be stored outside the pack: in cellsTable while it still gets records, and afterwards in
 // the key's B+ tree in sealedTable. The operator looks for such panes only if the header of the pack
-// says that there are some. State from releases up to 0.4.0 has no packs, so all its panes would be
+// says that there are some. State with plan version 0 has no packs, so all its panes would be
 // missed. Package panes converts such state at a restore, and uses this file to make the packs.
 //
 // Windows are numbered. Pane.First and Pane.Last are the first and the last window of a pane.

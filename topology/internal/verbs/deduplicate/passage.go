@@ -90,9 +90,9 @@ func (h *handler) passageOf(c *keyed.Call) passage {
 // repeatsInKafka reports whether two records are less than within apart by their Kafka timestamps.
 // It is false if neither has a Kafka timestamp that differs from its event time.
 //
-// Old releases stored no Kafka timestamps, but only how far apart the clocks of the sources were
-// (keyed.Call.FormerSkew). While such a skew applies, two records also count as duplicates if the
-// distance of their times differs from the skew by less than within.
+// State before plan version 2 has no Kafka timestamps, but only how far apart the clocks of the
+// sources were (keyed.Call.FormerSkew). While such a skew applies, two records also count as
+// duplicates if the distance of their times differs from the skew by less than within.
 func (h *handler) repeatsInKafka(c *keyed.Call, last, next passage) bool {
 	if skew := c.FormerSkew(); skew > 0 && distance(distance(last.at, next.at), skew) < h.within {
 		return true

@@ -33,8 +33,8 @@ func (c *compiler) deadline() {
 // Undescribed implements dag.Abridger. It reports true for the options that the stored description
 // of the join leaves out, so that an edit can change them without affecting the state. In an
 // interval join, final_at only tells which new records are late, as the disorder of a source does.
-// left_rest is left out so that the description equals the one that earlier releases have stored
-// for the same join.
+// left_rest is left out so that the description equals the one that checkpoints already have for
+// the same join.
 func (s *State) Undescribed(option string) bool {
 	return option == restOption || s.Kind == interval && option == expiry.DeadlineOption
 }

@@ -152,7 +152,7 @@ func (h *regularJoin) skipExpired(c *keyed.Call) (bool, error) {
 
 // expiredBefore handles two records of streams that have arrived out of order, so that the stored
 // row other is the later one. It reports whether h.row would have expired before other came. skew
-// extends the TTL, because a time that an old release has stored may be off by that much.
+// extends the TTL, because a stored time of plan version 1 may be off by that much.
 func (h *regularJoin) expiredBefore(other *storedRow, skew int64) bool {
 	ttl := h.ttlOf(&h.row)
 	return h.ctx.Pace.Sorts && h.OfTable == [2]bool{} && ttl > 0 && h.row.since+ttl+skew < h.row.pairTime(other)

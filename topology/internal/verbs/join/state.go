@@ -91,8 +91,8 @@ type State struct {
 	Rest int64 `json:"left_rest,omitempty"`
 	// DeadlineState describes the option final_at of a regular join.
 	expiry.DeadlineState
-	// Until has join.left_until and join.right_until. Release 23b9540 refuses to restore a
-	// description that has this JSON member.
+	// Until has join.left_until and join.right_until. A binary without those options refuses to
+	// restore a description that has this JSON member.
 	Until [2]string `json:"until,omitzero"`
 	// Time is join.time. History is join.history in milliseconds, and 0 for forever.
 	Time    string `json:"time,omitempty"`

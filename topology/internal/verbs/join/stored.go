@@ -55,8 +55,8 @@ type storedRow struct {
 // isFinal reports whether the table of the row has declared it final.
 func (s *storedRow) isFinal() bool { return len(s.wrapped) > 0 && s.wrapped[0]&finalFlag != 0 }
 
-// These flags are stored in the same number as the treeName of a row. Rows that older releases have
-// written (plan version 1) never have arrivalFlag.
+// These flags are stored in the same number as the treeName of a row. Rows of plan version 1 never
+// have arrivalFlag.
 const expiredFlag, arrivalFlag = 4, 8
 
 func (s *storedRow) append(dst []byte) []byte {
@@ -96,9 +96,8 @@ func (s *storedRow) with(other half) (pair [2]half) {
 // rowStore accesses the trees in storedTable.
 type rowStore struct {
 	trees *btree.Tree
-	// sizes has the number of right rows of each key and their bytes, as uvarints. Entries that
-	// older releases have written (plan version 0) lack the bytes. sizes is nil unless the join is
-	// a broadcast without lanes.
+	// sizes has the number of right rows of each key and their bytes, as uvarints. Entries of plan
+	// version 0 lack the bytes. sizes is nil unless the join is a broadcast without lanes.
 	sizes verb.Table
 	// A broadcast refuses further rows once a key has limit right rows and these take at least
 	// spareBytes bytes. Small rows may thus exceed the number limit.

@@ -181,8 +181,8 @@ func readFanOutTag(tag []byte) (cause record.Record, next []byte) {
 }
 
 // leftChange stores or deletes a left row, and sends its result. A row whose foreign key is null
-// (nullKey), or contains a null (nullPart), matches nothing, and is therefore not stored. Earlier
-// releases let a key with a null part match, so their state may have such a row, which is deleted here.
+// (nullKey), or contains a null (nullPart), matches nothing, and is therefore not stored. Older state,
+// in which a key with a null part could match, may have such a row, which is deleted here.
 func (h *foreignKeyJoin) leftChange(c *keyed.Call, r *record.Record, e *envelope) (err error) {
 	pair, update := [2]half{verb.Left: e.own()}, stage.Update{Ends: e.row == nil, Move: e.move}
 	if e.nullKey { // an empty update.Owner stands for the null key

@@ -173,8 +173,8 @@ func (h *handler) load(c *keyed.Call) error {
 }
 
 // apply adds a row with weight 1, and retracts it with weight -1. A row that was rejected when it was
-// new fails in the same way when it is old, which cancels its error. A row that an old release
-// rejected, but that is valid now, was never added and so is not retracted; see lacksRow.
+// new fails in the same way when it is old, which cancels its error. A valid row that was rejected
+// under plan version 0 was never added and so is not retracted; see lacksRow.
 func (h *handler) apply(c *keyed.Call, r *record.Record, value []byte, weight int64) error {
 	if value == nil {
 		return nil

@@ -48,10 +48,10 @@ func (f *counted) list(c *keyed.Call) (row.Value, error) {
 // shortText is a length at which a text has at most 1 KiB as JSON, even if each byte is escaped.
 const shortText = 170
 
-// lacksRow reports whether a row that is about to be retracted was never added to its group. Weir
-// up to 0.4.0 rejected a row whose value was too long for a sorted list, which means at least 1 KiB.
-// Such a row is accepted now. In state from such a release, retracting it would remove a row that
-// the group does not have. A long value is therefore looked up in the tree first.
+// lacksRow reports whether a row that is about to be retracted was never added to its group. State
+// from plan version 0 lacks each row whose value was too long for a sorted list of that version,
+// which means at least 1 KiB. Such a row is valid, so retracting it would remove a row that the
+// group does not have. A long value is therefore looked up in the tree first.
 func (h *handler) lacksRow(c *keyed.Call, values []row.Value) (lacks bool, err error) {
 	for _, f := range h.counted {
 		v := values[f.column]

@@ -23,7 +23,8 @@ func (s *State) RanksSeveral() bool { return s.Several }
 // EditsAsAggregate reports whether an edit can treat the operator like an aggregate, because it
 // holds just the last row of each key of a stream. That is so for top.latest, with which each
 // record replaces the row of its key. It is also so for the last row by time with a TTL: a packed
-// list of one row (!Several) whose top.by reads the offset. Earlier releases ran these as aggregates.
+// list of one row (!Several) whose top.by reads the offset. Plans of version 0 run these as
+// aggregates.
 func (s *State) EditsAsAggregate() bool {
 	return s.Latest || s.Packed && !s.Several && s.ByOffset && s.HasTTL()
 }

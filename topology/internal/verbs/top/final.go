@@ -72,8 +72,8 @@ func (h *retracting) makeFinal(c *keyed.Call, r *record.Record, value []byte) er
 	if err := h.storeDeferred(h.limit); err != nil {
 		return err
 	}
-	// The row is not in the tree if an earlier release of Weir, which had a lower limit, rejected it.
-	// It has no place in the list then, so it must not cause other final rows to be dropped.
+	// The row is not in the tree if a binary with a lower limit has rejected it. It has no place in
+	// the list then, so it must not cause other final rows to be dropped.
 	if _, found, err := h.tree.Get(h.key); err != nil || !found {
 		return err
 	}

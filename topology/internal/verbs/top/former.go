@@ -13,9 +13,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Earlier releases ran a SQL ranking as other steps, such as a top with trees or an aggregate with
-// the last row. This file converts their stored state into packed lists. "Former" refers to those
-// steps and their readers.
+// Plans of version 0 run a SQL ranking as other steps, such as a top with trees or an aggregate
+// with the last row. This file converts their stored state into packed lists. "Former" refers to
+// those steps and their readers.
 
 // Packer converts the state of those former steps into the entries for State.Packed.
 type Packer struct {

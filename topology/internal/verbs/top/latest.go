@@ -14,11 +14,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// The results of a join often need another key for their sink. Today the verb last_row does that,
-// but release 23b9540 compiled SQL jobs to a top with n: 1 for it. With top.latest, such an
-// operator does the work of the verb last_row: of several rows with one key, the one that has
-// changed last wins. Its stored rows and the text that describes it in checkpoints (Does) stay the
-// same, so those jobs keep their state after an upgrade.
+// The results of a join often need another key for their sink. The verb last_row does that, but the
+// stored plan of a SQL job may have a top with n: 1 for it. With top.latest, such an operator does
+// the work of the verb last_row: of several rows with one key, the one that has changed last wins.
+// Its stored rows and the text that describes it in checkpoints (Does) stay the same, so those jobs
+// keep their state after an upgrade.
 
 const latestKey = "latest"
 

@@ -12,7 +12,7 @@ import (
 // number. This file converts between the two kinds of keys.
 
 // RowKeys tells how the key of a table's row follows from the key of a list and a position in it.
-// Checkpoints of release d4beb77 store the values of this type, so they must not change.
+// Plans of version 0 store the values of this type, so they must not change.
 type RowKeys string
 
 // The kinds of keys, each with an example for position 2.

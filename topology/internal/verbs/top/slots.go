@@ -175,8 +175,9 @@ func (a *assigner) take(slot int) int {
 // loadSlots reads the slots of l.
 //
 // A list with ties may be limited by maxTiedBytes instead of maxRows (byBytes). loadSlots cuts such
-// a list down to the rows that were emitted, which may be fewer than it has now: earlier releases
-// emitted at most maxRows, and an edit of the columns changes how many rows fit into maxTiedBytes.
+// a list down to the rows that were emitted, which may be fewer than it has now: a list that was
+// stored without the limit in bytes has emitted at most maxRows, and an edit of the columns changes
+// how many rows fit into maxTiedBytes.
 func (k *ranking) loadSlots(c *keyed.Call, l *listing) error {
 	stored, _, err := k.slots.Get(c.Group, c.Key)
 	if err != nil {

@@ -195,8 +195,8 @@ func (h *retracting) insert(c *keyed.Call, r *record.Record, value []byte) error
 	return step.Fatal(h.ctx.Reject(r, cause))
 }
 
-// retract removes the current row. A row with an infinite number was either rejected, or stored by
-// an earlier release with null in place of the number.
+// retract removes the current row. A row with an infinite number was either rejected, or stored
+// with null in place of the number, as before plan version 5.
 func (h *retracting) retract(c *keyed.Call, value []byte) error {
 	if h.values.CheckFinite(value) == nil {
 		return h.count(recount{removed: 1})

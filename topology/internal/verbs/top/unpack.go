@@ -38,11 +38,11 @@ func (s *State) UnpackRows(groups int) *Unpacker {
 	return u
 }
 
-// UnpackKept returns an Unpacker for state that Weir 0.4.0 (commit d4beb77) wrote. In that release,
-// the packed lists of a top could also serve as the stored table of the step that reads it. The
-// Unpacker makes that table, or the trees of the top if keys is empty.
+// UnpackKept returns an Unpacker for state with plan version 0. In that version, the packed lists
+// of a top can also serve as the stored table of the step that reads it. The Unpacker makes that
+// table, or the trees of the top if keys is empty.
 //
-// For lists of one row (SameKeys), the readers in that release got nested objects with sorted
+// For lists of one row (SameKeys), the readers in that version got nested objects with sorted
 // members. The codec then sorts them too, so that a retracted row equals the one that they got.
 func (s *State) UnpackKept(keys RowKeys, groups int) *Unpacker {
 	codec := packed.NewCodec(s.Input.Writer().Schema(), keys == SameKeys)
@@ -80,9 +80,10 @@ func (u *Unpacker) Entries(stored keyed.Entries) keyed.Entries {
 }
 
 // withCell replaces a list by its cell, and returns any other entry as it is. It gets only lists of
-// Weir 0.4.0, whose first byte is the number of rows. The cell has no cutoff, because a packed list
-// stores none. So the next row is compared with the last one of the tree. A cell says "no cutoff" by
-// having the same number for its current rows and for the rows that were ever added (addedAt).
+// plan version 0, whose first byte is the number of rows. The cell has no cutoff, because a packed
+// list stores none. So the next row is compared with the last one of the tree. A cell says "no
+// cutoff" by having the same number for its current rows and for the rows that were ever added
+// (addedAt).
 func withCell(e verb.Entry) verb.Entry {
 	if e.Table == listsTable && len(e.Value) > 0 {
 		count := uint64(e.Value[0])

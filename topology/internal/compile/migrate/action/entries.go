@@ -33,9 +33,9 @@ func (Regroup) effects() effects { return none }
 type Migrate struct {
 	// Start returns a new migration. stored is when the state was stored.
 	Start func(stored, now time.Time) verb.Migration
-	// OnlyForm is true if the migration only upgrades the layout in which an earlier release has
-	// stored an unchanged aggregate. Operators that share their entries can go on sharing them
-	// after such a migration, because it is the same for all of them.
+	// OnlyForm is true if the migration only upgrades the stored layout of an unchanged aggregate.
+	// Operators that share their entries can go on sharing them after such a migration, because it is
+	// the same for all of them.
 	OnlyForm bool
 }
 

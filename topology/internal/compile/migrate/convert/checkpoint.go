@@ -21,7 +21,7 @@ import (
 //	a borrowed table  its rows are in the state of its top
 //	an omitted table  the old pipeline had no such table, but its rows follow from an aggregate
 //	a join of a star  its rows are in the table of the last join
-//	a converted step  an earlier release has stored it in another layout, or under another name
+//	a converted step  an earlier plan version has it in another layout, or under another name
 //
 // This file makes the entries of such steps while they are read, so that the rest of the package
 // need not know. The steps that really have the data are called holders.

@@ -8,8 +8,9 @@ import (
 )
 
 // The comparison works on an adapted copy of the stored plan. It may give the steps of an earlier
-// release today's names, or add a table total.rows whose rows can be made from the aggregate total.
-// The restore must see the checkpoint in the same way, so each transition carries these facts.
+// plan version today's names, or add a table total.rows whose rows can be made from the aggregate
+// total. The restore must see the checkpoint in the same way, so each transition carries these
+// facts.
 //
 // ../../doc.go defines "transition".
 
@@ -18,8 +19,7 @@ import (
 type Checkpoint struct {
 	// Plan is the stored plan after Conversion, with the omitted tables. It may be nil.
 	Plan *blueprint.Blueprint
-	// Conversion tells how to read state that an earlier release has stored as the state of today's
-	// steps.
+	// Conversion tells how to read the state of an earlier plan version as the state of today's steps.
 	Conversion released.Conversion
 	// Omitted has the tables whose rows the restore makes from the state of their operators.
 	Omitted OmittedTables

@@ -117,20 +117,20 @@ func SameResults(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBl
 }
 
 // The next two functions concern a top that keeps only the last row of each key, with top.latest or
-// a TTL. Earlier releases ran those queries as aggregates, so the top must accept the same edits,
+// a TTL. Plans of version 0 run those queries as aggregates, so the top must accept the same edits,
 // such as a renamed column. inspect.EditsAsAggregate recognizes it.
 
-// ReadsLastRows reports whether the only input of the step is the table of a top that earlier
-// releases ran as an aggregate.
+// ReadsLastRows reports whether the only input of the step is the table of a top that is an
+// aggregate in plans of version 0.
 func (p Pair) ReadsLastRows() bool {
 	return len(p.Is.From) == 1 && len(p.Is.Mirrors) == 1 &&
 		inspect.EditsAsAggregate(p.Now.Operator(stepname.Owner(p.Is.Mirrors[0])))
 }
 
-// renamedRanked is RenamedResults for a top that earlier releases ran as an aggregate. It finds the
-// columns that the edit renames in the map just upstream of the top. was and is are the top or its
-// stage Rows. A column counts as renamed if its name is gone, and a column with a new name has the
-// same values.
+// renamedRanked is RenamedResults for a top that is an aggregate in plans of version 0. It finds
+// the columns that the edit renames in the map just upstream of the top. was and is are the top or
+// its stage Rows. A column counts as renamed if its name is gone, and a column with a new name has
+// the same values.
 func renamedRanked(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) map[string]string {
 	was, is = before.Operator(stepname.Owner(was.Name)), now.Operator(stepname.Owner(is.Name))
 	// Both steps must be such tops with a single input, which is the map to compare.

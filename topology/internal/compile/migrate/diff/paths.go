@@ -101,7 +101,7 @@ func (p *Paths) SameReader(a, b *blueprint.OperatorBlueprint) bool {
 }
 
 // endsAt reports whether StopAtAggregates ends a path at o. A top that keeps the last row of each
-// key counts too if earlier releases ran it as an aggregate.
+// key counts too if it is an aggregate in plans of version 0.
 func (p *Paths) endsAt(o *blueprint.OperatorBlueprint) bool {
 	return p.StopAtAggregates && (o.Aggregates() || inspect.EditsAsAggregate(o))
 }

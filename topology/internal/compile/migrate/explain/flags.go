@@ -10,9 +10,9 @@ import (
 )
 
 // The user accepts a loss of state with --drop-state=NAME. This file provides names for that flag
-// which the new pipeline alone does not show: the views of the stored script, and the names that
-// earlier releases gave to an operator. For example, the operator of a view "latest" was once named
-// "latest-last", and is now "latest-top". --drop-state accepts both names.
+// which the new pipeline alone does not show: the views of the stored script, and the names that an
+// operator has in plans of version 0. For example, the operator of a view "latest" is named
+// "latest-last" there, and "latest-top" in later versions. --drop-state accepts both names.
 
 // StoredViews returns the views of the stored operators, by the names of those operators. Each
 // transition in list has the same stored plan, so the first suffices.
@@ -23,10 +23,10 @@ func StoredViews(list decision.List) map[string]scriptnames.Place {
 	return list[0].Checkpoint.Plan.Views()
 }
 
-// releasedNames returns the names that earlier releases gave to the step of t, and that
-// --drop-state still accepts. The releases up to the commit d4beb77 ran some queries for the last
-// row of each key as an aggregate named VIEW-last. Today's plan has a top named VIEW-top instead,
-// which inspect.EditsAsAggregate recognizes. The old name counts only if the step starts empty, and
+// releasedNames returns the names that the step of t has in plans of version 0, and that
+// --drop-state accepts too. Those plans run some queries for the last row of each key as an
+// aggregate named VIEW-last. Today's plan has a top named VIEW-top instead, which
+// inspect.EditsAsAggregate recognizes. The old name counts only if the step starts empty, and
 // neither plan has an operator of that name.
 func releasedNames(c *decision.Comparison, t *decision.Transition) []string {
 	top := c.Now.Operator(stepname.Owner(t.To))

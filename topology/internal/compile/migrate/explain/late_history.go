@@ -28,8 +28,8 @@ import (
 func LateHistory(
 	g *dag.Graph, before *blueprint.Blueprint, transitions decision.List, positions []record.Position,
 ) (changes []decision.Change) {
-	// The comparison may have replaced or added steps in the stored plan, as for the plan of an
-	// earlier release. The transitions name the steps of that adapted plan, so use it here too.
+	// The comparison may have replaced or added steps in the stored plan, as for a plan of an earlier
+	// version. The transitions name the steps of that adapted plan, so use it here too.
 	before = transitions.AsCompared(before)
 	starting := setup.StartingWatermarks(blueprint.Of(g), transitions, positions)
 	stored := setup.StoredWatermarks(positions)

@@ -24,20 +24,20 @@ import (
 // argument before is the stored plan. The function returns the name in p, and whether p would
 // misread the records. If p has no graph to compare (its KeyRules are nil), no name changes.
 //
-// A name passes three corrections: for the spelling of the key, for columns that the records of an
-// earlier release lack, and for a gained or lost event time. If the records come from a top of an
-// earlier release, the name ends with a description of their old form, which is kept as it is. A
-// name with physical.ErrorsPrefix never changes. It belongs to errors that a step has not reported
-// yet; see package failing.
+// A name passes three corrections: for the spelling of the key, for columns that the records of
+// plan version 0 lack, and for a gained or lost event time. If the records come from a top of plan
+// version 0, the name ends with a description of their old form, which is kept as it is. A name
+// with physical.ErrorsPrefix never changes. It belongs to errors that a step has not reported yet;
+// see package failing.
 func Match(p *physical.Plan, before *blueprint.Blueprint) func(stored string) (name string, misreads bool) {
 	if p.KeyRules() == nil {
 		return func(stored string) (string, bool) { return stored, false }
 	}
 
-	// Early releases made one call for SELECT token(), token(). The second call is now an operator
-	// of its own, a repeat, which the conversion adds to the stored plan. The stored names quote
-	// the keys as they were without the repeats, so they are looked up in that version of the plan.
-	// c.Stored is the converted plan with its keys spelled as in the new plan.
+	// Plans of version 0 have one call for SELECT token(), token(). In later versions the second call
+	// is an operator of its own, a repeat, which the conversion adds to the stored plan. The stored
+	// names quote the keys as they were without the repeats, so they are looked up in that version of
+	// the plan. c.Stored is the converted plan with its keys spelled as in the new plan.
 	conversion := match.Released(before, blueprint.Of(p.KeyRules().Graph))
 	before, now := conversion.WithoutRepeats, conversion.Now
 	c := match.Plans(conversion.Before, now)

@@ -34,8 +34,8 @@ func Redirect(list decision.List, destinations []string) []string {
 	return withSortedCopies(list, destinations)
 }
 
-// afterConversion gives the destinations that an earlier release has stored today's names. All
-// transitions have the same Conversion.
+// afterConversion gives the destinations of an earlier plan version today's names. All transitions
+// have the same Conversion.
 func afterConversion(list decision.List, destinations []string) []string {
 	if len(list) == 0 {
 		return destinations

@@ -61,8 +61,8 @@ var (
 // NewRereading returns the Rereading for a plan p that continues from before with the transitions
 // in list.
 func NewRereading(p *physical.Plan, before *blueprint.Blueprint, list decision.List) *Rereading {
-	// Adapt the plan of an earlier release: give it the steps that list names, and expression trees
-	// that can be compared with the new ones.
+	// Adapt a plan of an earlier version: give it the steps that list names, and expression trees that
+	// can be compared with the new ones.
 	before = list.AsCompared(before)
 	before, edited := released.WithSteps(before, blueprint.Of(p.KeyRules().Graph))
 	return &Rereading{plan: p, before: before, edited: edited, list: list, known: map[waitingAt][]string{}}

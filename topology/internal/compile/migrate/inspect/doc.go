@@ -8,7 +8,7 @@
 //
 // Many functions ignore an error from that decoding, because migrate.Compare reports it as a loss
 // of the step's state. Blueprint.Graph is nil for a plan that was parsed and not compiled.
-// blueprint.Skipping walks upstream past the operators that meet a condition, and returns the
+// Blueprint.Skipping walks upstream past the operators that meet a condition, and returns the
 // sources and operators at which it stops.
 //
 // Package compile (../../doc.go) has the glossary.

@@ -12,8 +12,8 @@ import (
 
 // SQL uses the verb top with output: rows both for a top-N and for the last row of each key. Edits
 // treat them differently. A top-3 emits stored rows again when their ranks change, so those rows
-// need all columns. A last row is only ever replaced. Earlier releases computed some last rows with
-// an aggregate, and the edits that they accepted must still work.
+// need all columns. A last row is only ever replaced. Plans of version 0 compute some last rows
+// with an aggregate, and the edits that an aggregate accepts must work for the top too.
 //
 // The ranked rows of one key are a list. The key of such a row is that of its list, followed by a
 // slot, which tells the rows of the list apart.
@@ -33,7 +33,7 @@ type RowRanker interface {
 	RanksSeveral() bool
 	HasTTL() bool
 	// EditsAsAggregate reports whether the top holds only the last row of each key, for a query that
-	// earlier releases ran as an aggregate.
+	// is an aggregate in plans of version 0.
 	EditsAsAggregate() bool
 	// StartsSlots reports whether this state differs from the stored state (was) only in the number
 	// that ends each row's key. That number used to be the row's rank. It is now a slot, which stays
@@ -66,7 +66,7 @@ func RanksSeveral(b *blueprint.Blueprint, step string) bool {
 }
 
 // EditsAsAggregate reports whether o is a top with the last row of each key, and with the option
-// latest or a TTL. Earlier releases ran those queries as aggregates, so the top must accept the
+// latest or a TTL. Plans of version 0 run those queries as aggregates, so the top must accept the
 // same edits.
 func EditsAsAggregate(o *blueprint.OperatorBlueprint) bool {
 	s := TopOf(o)

@@ -104,7 +104,7 @@ func SortsFor(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *blueprint
 // reads the record's key does not count, because sorter changes that key before reader evaluates
 // it.
 func sortsByKeyOf(b *blueprint.Blueprint, sorter, reader *blueprint.OperatorBlueprint) bool {
-	// A Partial step comes from an early release, which stored no expression trees for keys. So the
+	// A Partial step comes from a plan of version 0, which has no expression trees for keys. So the
 	// texts are compared: the key expression (Key), and its formula in terms of source fields
 	// (KeyMeans).
 	if sorter.Step.Partial {

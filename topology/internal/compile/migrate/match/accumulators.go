@@ -26,7 +26,7 @@ func matchAccumulators(before, now *blueprint.Blueprint) *blueprint.Blueprint {
 	for i := range now.Operators {
 		is := &now.Operators[i]
 		p := diff.NewPair(before, now, before.Predecessor(is.Name, is.Previously), is)
-		// Earlier releases ran some tops as aggregates. Such a top has no accumulators, but must still
+		// Some tops are aggregates in plans of version 0. Such a top has no accumulators, but must still
 		// accept an edit that renames its key columns, as an aggregate does.
 		if inspect.EditsAsAggregate(p.Was) && inspect.EditsAsAggregate(p.Is) && p.SameKeyValues() {
 			rewordKeys(p, &reworded)
@@ -54,8 +54,8 @@ func matchAccumulators(before, now *blueprint.Blueprint) *blueprint.Blueprint {
 }
 
 // setArguments writes the Argument and the Successor (see unnamed.go) of each of fields into o,
-// which must be a copy. fields is an edited result of blueprint.Accumulators. A running aggregate
-// lists its accumulators in o.State, and other verbs do in the JSON of o.StateSpec.
+// which must be a copy. fields is an edited result of OperatorBlueprint.Accumulators. A running
+// aggregate lists its accumulators in o.State, and other verbs do in the JSON of o.StateSpec.
 func setArguments(o *blueprint.OperatorBlueprint, fields accumulate.Fields) {
 	if o.State != nil {
 		layout := *o.State
@@ -68,8 +68,8 @@ func setArguments(o *blueprint.OperatorBlueprint, fields accumulate.Fields) {
 		return
 	}
 
-	// No error is possible: blueprint.Accumulators has parsed this JSON before, and the fields always
-	// marshal.
+	// No error is possible: OperatorBlueprint.Accumulators has parsed this JSON before, and the fields
+	// always marshal.
 	var spec map[string]json.RawMessage
 	_ = json.Unmarshal(o.StateSpec, &spec)
 	spec["fields"], _ = json.Marshal(fields)

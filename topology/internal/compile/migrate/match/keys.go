@@ -52,7 +52,7 @@ func (m keyMatcher) match(p diff.Pair) bool {
 	// Any of three proofs suffices. The first traces both keys to the sources. The second does so
 	// too, but assumes that each result of an added verb depends on all arguments of that verb. It
 	// ignores how the verb describes the result, because that text may change with a respelling. The
-	// third is for a very long meaning, which earlier releases stored in full and today's plan
+	// third is for a very long meaning, which a plan of version 0 has in full and today's plan
 	// shortens with a digest. The texts then differ without an edit, so it is enough that the steps
 	// upstream are unchanged.
 	byArguments := keyMatcher{m.stored.ByArguments(), m.current.ByArguments()}

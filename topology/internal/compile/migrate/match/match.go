@@ -27,7 +27,7 @@ import (
 // To quote an expression is to contain its text. Only the verb knows where its description does so,
 // which is why matchQuotes asks it through the method Requote.
 
-// Released converts a plan that an earlier release may have stored, so that Plans can read it.
+// Released converts a stored plan that may have an earlier version, so that Plans can read it.
 func Released(stored, now *blueprint.Blueprint) released.Conversion {
 	sameSteps := func(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) bool {
 		return diff.NewPair(before, now, was, is).SameSteps()

@@ -21,7 +21,7 @@ import (
 // ../../doc.go defines "top", "transition" and "backfill".
 
 // LocateEntries tells each transition how to read the checkpoint. conversion is the result of
-// match.Released, which has adapted the stored plan if an earlier release wrote it. LocateEntries
+// match.Released, which has adapted the stored plan if that has an earlier version. LocateEntries
 // relies on what the other passes have decided, so later passes may change only the messages of the
 // transitions.
 //
@@ -45,7 +45,7 @@ func noteRankings(before, now *blueprint.Blueprint, conversion released.Conversi
 			continue
 		}
 
-		// Tell the user what the conversion from an earlier release has done to this step.
+		// Tell the user what the conversion from an earlier plan version has done to this step.
 		if note := conversion.Note(t.From); note != "" {
 			t.Note(note)
 		}

@@ -118,8 +118,8 @@ func staysShared(before *blueprint.Blueprint, list decision.List, s *dag.Shortcu
 	})
 }
 
-// rewritesForEdit reports whether the edit changes the entries of t. A conversion from an earlier
-// release (OnlyForm) does not count, because it is the same for all operators that share the
+// rewritesForEdit reports whether the edit changes the entries of t. A conversion from an older
+// layout (OnlyForm) does not count, because it is the same for all operators that share the
 // entries.
 func rewritesForEdit(t *decision.Transition) bool {
 	if m := action.Get[action.Migrate](t.Actions); m.OnlyForm {

@@ -52,8 +52,8 @@ func (r OnInputs) ReaderRetractsWhatItGot(p diff.Pair, t *decision.Transition) s
 // seesNewTypes reports whether the state of a table's reader may depend on a column that gets
 // another type. in is the conversion of the reader's rows on one side. Normally any such column
 // counts. Downstream of a top that keeps the last row of each key, only the columns that the reader
-// reads count. Earlier releases ran such a top as an aggregate, and the edits that they accepted
-// must remain possible.
+// reads count. Such a top is an aggregate in plans of version 0, and the edits that an aggregate
+// accepts must remain possible.
 func seesNewTypes(p diff.Pair, side int, in *keyed.Reshaping) bool {
 	if p.ReadsLastRows() {
 		return slices.ContainsFunc(in.Retyped, inspect.ReadFromStored(p.Now, p.Is, side).Has)

@@ -18,9 +18,9 @@ import (
 // stored such a row all the same, but a count over that table lacks it. Today the row is valid, so
 // its deletion would take it out of a count that never had it.
 
-// StoredRowsWereNotRejected makes the first restore after such a release check the rows of each
-// source from which a query reads a DOUBLE. A job that stops at each record error needs no check,
-// because it has never taken a checkpoint with a rejected row.
+// StoredRowsWereNotRejected makes the first restore of such a plan check the rows of each source
+// from which a query reads a DOUBLE. A job that stops at each record error needs no check, because
+// it has never taken a checkpoint with a rejected row.
 func (OnStep) StoredRowsWereNotRejected(p diff.Pair, t *decision.Transition) string {
 	graph := p.Now.Graph()
 	if graph == nil || !p.Before.RejectedNonFinite() {

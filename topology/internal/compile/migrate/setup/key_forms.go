@@ -10,9 +10,8 @@ import (
 // stored {"b":2,"a":1} under the old rules would not find it as {"a":1,"b":2}.
 //
 // An operator that starts empty asks for the new rules. The exception is a basic plan
-// (topology.NewBasicPlan), which must match the plan of release 3763dbf. That release has only the
-// old rules. An operator also keeps the old rules if it shares a key expression with one that has
-// them.
+// (topology.NewBasicPlan), which has only the old rules, because its digest must not change. An
+// operator also keeps the old rules if it shares a key expression with one that has them.
 
 // KeepKeyForms makes each operator that continues with stored state compute its keys as that state
 // has them. It must be called before any step is built.

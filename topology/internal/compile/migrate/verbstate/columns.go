@@ -41,9 +41,9 @@ func (s *Result) reshapings(renamed map[string]string) (inputs []*keyed.Reshapin
 		maps.Copy(edits.Renamed, renamed)
 		edits.Unread = unreadColumns(s.Pair, side, now[side])
 		// Lenient turns an unread value that does not fit its new type into null, where the restore
-		// would otherwise fail. It applies to a top that keeps the last row of each key, and to
-		// steps that read its table. Earlier releases ran that query as an aggregate, which accepts
-		// such an edit.
+		// would otherwise fail. It applies to a top that keeps the last row of each key, and to steps
+		// that read its table. Plans of version 0 run that query as an aggregate, which accepts such an
+		// edit.
 		edits.Lenient = inspect.EditsAsAggregate(s.Owners().Is) || s.ReadsLastRows()
 		in, ok := edits.Reshaping(before[side], now[side])
 		if !ok {

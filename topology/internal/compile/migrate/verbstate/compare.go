@@ -23,10 +23,10 @@ import (
 )
 
 // Compare starts with the stored description of a step's state, and removes one difference from the
-// new description after another: the layout of an earlier release, event time, columns, arguments.
-// Each removal may add a migration of the entries. The verb then judges what is left: an aggregate
-// accepts a further sum, for example. If the state does not implement verb.Comparer, any difference
-// that is left is a refusal.
+// new description after another: an older layout, event time, columns, arguments. Each removal may
+// add a migration of the entries. The verb then judges what is left: an aggregate accepts a further
+// sum, for example. If the state does not implement verb.Comparer, any difference that is left is a
+// refusal.
 
 // Result compares the state of the stored step Pair.Was with that of the new step Pair.Is.
 // Comparison has the outcome so far: a refusal, or a migration with notes for the user.
@@ -64,9 +64,9 @@ func Compare(p diff.Pair) *Result {
 		s.Refusal = fmt.Sprintf("its state belongs to %s, and it is now %s", operationOf(was), operationOf(is))
 	default:
 		// Each call removes one kind of difference; see ttl.go, event_time.go and columns.go. The
-		// migrations run in the order of the calls. EntriesOf must come first, because it upgrades
-		// the layout of an earlier release, and the other migrations read the current layout.
-		// compareRest must come last, because it may refuse any difference that is left.
+		// migrations run in the order of the calls. EntriesOf must come first, because it upgrades an
+		// older layout, and the other migrations read the current layout. compareRest must come last,
+		// because it may refuse any difference that is left.
 		s.include(released.EntriesOf(was))
 		s.checkExact()
 		s.endFinalRows()
@@ -135,9 +135,9 @@ func (s *Result) AggregateMigration() func() *aggregate.Migration {
 	return func() *aggregate.Migration { return aggregate.NewMigration(from, to) }
 }
 
-// onlyFormDiffers reports whether an aggregate is unchanged, but has the storage version of an
-// earlier release. Operators that share their entries may go on sharing them after such a
-// migration, because it is the same for all of them.
+// onlyFormDiffers reports whether an aggregate is unchanged, but has its entries in an older form.
+// Operators that share their entries may go on sharing them after such a migration, because it is
+// the same for all of them.
 func (s *Result) onlyFormDiffers() bool {
 	from, to, ok := s.layouts()
 	return ok && from.Form != to.Form && reflect.DeepEqual(inspect.WithoutForm(s.Was.State), inspect.WithoutForm(to))

@@ -8,8 +8,8 @@ import (
 
 // A percentile that has rounded its values cannot become exact, and a list that was cut cannot become
 // whole. But most groups are so small that they have lost nothing, and only their entries can tell.
-// Up to plan version 5, every percentile of a stream could round and every list had a length, so
-// this also concerns an unedited pipeline of such a release.
+// Up to plan version 5, every percentile of a stream could round and every list had a length, so this
+// also concerns an unedited pipeline with such state.
 
 // exactChecker is a verb.State with aggregates.
 type exactChecker interface {

@@ -122,7 +122,7 @@ func (r *planner) storesOnlyBacklog(t *decision.Transition) bool {
 // the stored plan has. Such a stage has entries only in a backlog, or just after it has stopped
 // sorting.
 func RemovedArrivalSteps(before, now *blueprint.Blueprint) (names []string) {
-	// The plan of an early release lacks the field Step, which WithSteps fills in.
+	// A plan of version 0 lacks the field Step, which WithSteps fills in.
 	before, now = released.WithSteps(before, now)
 	for _, o := range before.Operators {
 		if o.StateKind == stage.Order && o.Step.Arrival && now.Operator(o.Name) == nil {

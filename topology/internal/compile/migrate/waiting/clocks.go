@@ -91,7 +91,7 @@ func (r *planner) guardNewReaders() {
 // That requires a TTL that an edit can start again for the stored keys (inspect.CanRestartTTL). The
 // TTL may be that of the step's operator. It may be downstream, since a step also queues a backlog
 // for a later TTL, or upstream, since the results of carried records are carried too. A step whose
-// description is marked Partial comes from an old release, which never carried records.
+// description is marked Partial comes from a plan of version 0, which has no carried records.
 func (r *planner) mayHaveCarried(step string) bool {
 	owner := stepname.Owner(step)
 	return slices.ContainsFunc(r.before.Operators, func(o blueprint.OperatorBlueprint) bool {

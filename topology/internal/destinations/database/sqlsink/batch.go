@@ -83,7 +83,7 @@ type batch struct {
 	// generated is the name of a generated column whose field was left out, or "".
 	generated string
 	// For a Kafka key such as {"id":"x"} and a key column of a text type, the sink stores x, but an
-	// earlier release stored the whole JSON text. wholeKeys lists such keys of the batch, and
+	// older row may have the whole JSON text. wholeKeys lists such keys of the batch, and
 	// usedWholeKeys is true if the table has a row in the old form; see wholekeys.go.
 	wholeKeys     []wholeKey
 	usedWholeKeys bool

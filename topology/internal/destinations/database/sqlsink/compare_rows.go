@@ -114,7 +114,7 @@ func (c *tableComparison) sortKey(r *comparedRow) (key []byte) {
 	t := c.table
 	for n, i := range t.key {
 		text := r.values[n]
-		// An earlier release stored a key such as {"id":"x"} whole; see wholeKey.
+		// An older row may have a key such as {"id":"x"} whole; see wholeKey.
 		if len(t.key) == 1 && t.columns[i].takesWholeKeys && t.namesItsColumn(text) {
 			text = keyParts(t, text)[0]
 			if member, err := lazyjson.Unquote([]byte{}, text); text[0] == '"' && err == nil {

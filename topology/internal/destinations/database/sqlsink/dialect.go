@@ -23,8 +23,8 @@ type dialect struct {
 	// repeatsKeys is true if one upsert may change a row several times.
 	repeatsKeys bool
 	// roundsToFloats is true if a floating-point column also rounds an exact number, instead of
-	// refusing it. Earlier releases accepted such numbers for PostgreSQL, so a refusal would block
-	// their jobs after an upgrade.
+	// refusing it. Running jobs may write such numbers to PostgreSQL, so a refusal would block them
+	// after an upgrade.
 	roundsToFloats bool
 
 	// topicName is an SQL expression for the Kafka name of a topic in weir_offsets. It is the column

@@ -54,8 +54,7 @@ func (b *batch) setKey(t *table, row []cell, key []byte) error {
 	}
 
 	switch named := t.namesItsColumn(key); {
-	// In a text column, an earlier release stored the whole key {"id":"x"} instead of x. The table
-	// may still have such rows; see wholeKey.
+	// In a text column, an older row may have the whole key {"id":"x"} instead of x; see wholeKey.
 	case named && c.takesWholeKeys:
 		return b.setNamedTextKey(t, row, key)
 	case named:

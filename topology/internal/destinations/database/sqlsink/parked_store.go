@@ -23,8 +23,8 @@ import (
 //	TOPIC@parked.1/41    41; any other value skips the change         the count
 //
 // The last two kinds of rows count only while partitions is negative in the first. Otherwise they
-// are void, and are ignored. An older release of Weir that cannot park changes writes the partition
-// again from the oldest parked change. It stores a positive count, and so makes them void.
+// are void, and are ignored. A binary that cannot park changes writes the partition again from the
+// oldest parked change. It stores a positive count, and so makes them void.
 const parkedSuffix = "@parked.1"
 
 // onlyCursors is a condition that leaves out the rows of parked changes, and that of keptSuffix.

@@ -238,9 +238,9 @@ func (t *table) identityCheck(written []int) (_ statement, needed bool) {
 	return t.statement(columns, "SELECT 1 FROM (", join), true
 }
 
-// useWholeKeys redirects the changes of c.batch to rows that an earlier release has stored under
-// the whole JSON text of their key; see wholeKey. It locks those rows, so that an administrator can
-// convert the keys while the job runs.
+// useWholeKeys redirects the changes of c.batch to rows that are stored under the whole JSON text
+// of their key; see wholeKey. It locks those rows, so that an administrator can convert the keys
+// while the job runs.
 func useWholeKeys(ctx context.Context, c *pgSession, t *table) error {
 	b := c.batch
 	if len(b.wholeKeys) == 0 {

@@ -42,8 +42,8 @@ type columnType struct {
 	array bool
 	class class
 	codec codec
-	// takesWholeKeys is true for a text type of PostgreSQL. An earlier release stored a key such as
-	// {"id":"x"} in such a column as its whole JSON text instead of x; see wholekeys.go.
+	// takesWholeKeys is true for a text type of PostgreSQL. In such a column, an older row may have a
+	// key such as {"id":"x"} as its whole JSON text instead of x; see wholekeys.go.
 	takesWholeKeys bool
 	// mergesTexts is true if the column treats different texts as equal, as citext does with Ann
 	// and ann. As a key, one such text then overwrites the row of the other.

@@ -3,8 +3,8 @@ package sqlsink
 import "bytes"
 
 // wholeKey is the complete JSON text of a key such as {"id":"x"}. If the key column id has a text
-// type, the sink stores only x there. Release 23b9540 stored the complete text, so the table may
-// still have the row under that. useWholeKeys looks for such rows, and directs the changes to them.
+// type, the sink stores only x there. An older row may have the complete text as its key instead.
+// useWholeKeys looks for such rows, and directs the changes to them.
 type wholeKey struct {
 	text cell
 	// cell is the index in batch.cells of the row's key column.

@@ -28,7 +28,7 @@ var disguised = map[string]string{
 	"(added fields)":         "added_fields",
 }
 
-// ToVersion1 converts a plan of version 0, which the releases up to commit d4beb77 wrote.
+// ToVersion1 converts a plan of version 0, which has no member plan_version.
 func ToVersion1(plan Object) error {
 	var stored, operators []Object
 	if err := plan.get("operators", &stored); err != nil {

@@ -1,5 +1,5 @@
 // Package panes converts the state of hopping windows from an old layout. That layout occurs in
-// checkpoints with plan version 0, which the releases up to 0.4.0 wrote.
+// checkpoints with plan version 0.
 //
 // A pane is the slice of time that overlapping windows share: a window of an hour that hops by ten
 // minutes has six. The old layout has one entry for each pane. Today, a window finds the panes of a

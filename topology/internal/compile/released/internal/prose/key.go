@@ -146,8 +146,8 @@ func fieldsIn(text string) []string {
 }
 
 // Unabridged reports whether the meaning of a key is a long text in the stored operator (was), and
-// is shortened with a digest in its successor (is). Old releases stored the full text, so the two
-// can differ without an edit.
+// is shortened with a digest in its successor (is). A plan of version 0 has the full text, so the
+// two can differ without an edit.
 func Unabridged(was, is *blueprint.OperatorBlueprint) bool {
 	return len(was.KeyMeans) > dag.MaxTextBytes && !strings.Contains(was.KeyMeans, dag.DigestPrefix) &&
 		strings.Contains(is.KeyMeans, dag.DigestPrefix)

@@ -1,13 +1,13 @@
-// Package prose converts the plans of the releases up to 0.4.0 (commit d4beb77), which describe
-// their operators in prose, into typed steps.
+// Package prose converts the plans of version 0, which describe their operators in prose, into
+// typed steps.
 //
 // Such a plan has only a text like "map net: total - tax" for each operator. The comparison of two
 // plans needs a steps.Step, here one with the kind map and the column net. What cannot be parsed
 // stays one opaque option, so any change of that text counts as an edit: a change of the pipeline,
 // after which the restore must check whether the stored state still fits.
 //
-// That text is the field Does of an operator. The package must keep reading what each release has
-// written, so it has its own copy of their wording, and does not ask today's verbs.
+// That text is the field Does of an operator. The package must keep reading every stored plan, so
+// it has its own copy of their wording, and does not ask today's verbs.
 //
 // The meaning of a key (KeyMeans) is its formula in terms of source fields, such as "n > 1 where n
 // = a + b". StateArgs has the options on which the state of an operator depends, such as top.n.

@@ -19,7 +19,7 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// This file recognizes the steps that the releases up to d4beb77 have generated for a ranking:
+// This file recognizes the steps that plans of version 0 have for a ranking:
 //
 //	one row for each key  top -> map top[0]
 //	several rows          top with output: changes -> map element
@@ -119,8 +119,8 @@ func asTop(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *ranking {
 	ties, place := cmp.Or(o.StateArgs["top.ties"], "row_number") != "row_number", o.StateArgs["top.place_as"]
 	s := &r.state
 	r.several = r.n > 1 || ties
-	// A top that an old release compiled from SQL has typed input. It has output: changes if, and
-	// only if, it keeps several rows and has no window. Any other top is left alone.
+	// In a plan of version 0, a top that was compiled from SQL has typed input. It has output: changes
+	// if, and only if, it keeps several rows and has no window. Any other top is left alone.
 	if emitsRows(*o) || s.Input.Columns == nil || s.Changes != (r.several && s.Window == nil) {
 		return nil
 	}

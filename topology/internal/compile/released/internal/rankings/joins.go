@@ -15,9 +15,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// SQL gives the right table of a join its key with a top. In the releases up to d4beb77, that top
-// emitted JSON objects, so the join has stored objects, and its results had the type any for each
-// right column. Today both are typed:
+// SQL gives the right table of a join its key with a top. In plans of version 0, that top emits
+// JSON objects, so the join has stored objects, and its results have the type any for each right
+// column. In later versions both are typed:
 //
 //	stored:     (l_id int, r_city any)
 //	converted:  (l_id int, r_city string)

@@ -9,7 +9,7 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// In release d4beb77, a top could store the rows for the table of the next operator:
+// In a plan of version 0, a top can store the rows for the table of the next operator:
 //
 //	best, a top -> ranked, a map with table: true
 //

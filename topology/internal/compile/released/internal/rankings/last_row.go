@@ -20,7 +20,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/verbs/top"
 )
 
-// The releases up to d4beb77 computed some queries for the last row of each key with an aggregate:
+// Plans of version 0 compute some queries for the last row of each key with an aggregate:
 //
 //	stored:     latest-last.order -> latest-last, with max(ROW_VERSION(...)) -> map VERSION_ROW
 //	converted:  latest-top, with n: 1 and by: time desc, offset desc

@@ -1,6 +1,6 @@
-// Package rankings lets a job keep its state if an old release (up to d4beb77) has compiled its SQL
-// into other steps than today's. That concerns rankings: a top-N, the last row of each key, and a
-// new key of a table. Today each is one operator with the verb top and the option output: rows.
+// Package rankings lets a job keep its state if its stored plan, of version 0, has other steps for
+// its SQL than today's. That concerns rankings: a top-N, the last row of each key, and a new key of
+// a table. Today each is one operator with the verb top and the option output: rows.
 //
 // The package rewrites the plan in the checkpoint as if the job had always run that operator. It
 // also converts the stored entries and the in-flight records to fit that plan. It does the same for
@@ -8,8 +8,8 @@
 //
 // A converted row keeps its key, because its old position in the list becomes its slot, the number
 // that today's top appends to the key. The state downstream and the keys in topics therefore stay
-// valid. The package recognizes the old steps by the texts that those releases wrote into their
-// plans, and keeps its own copy of these texts.
+// valid. The package recognizes the old steps by their texts in the stored plan, and keeps its own
+// copy of these texts.
 //
 // For a top-1, the conversion is:
 //

@@ -16,7 +16,7 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// In the releases up to d4beb77, an UNNEST emitted each element as a JSON object. Today it emits
+// In plans of version 0, an UNNEST emits each element as a JSON object. In later versions it emits
 // typed rows. The UNNEST has no state, but a step downstream may have stored those objects, for
 // example while they wait for the watermark. They need the same conversion as the objects of an old
 // ranking.
