@@ -19,6 +19,7 @@ import (
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/sidecar"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/ports"
@@ -262,7 +263,7 @@ func TestAStoreOfItsOwnEndsAnInstance(t *testing.T) {
 		worker.stop()
 		worker.settings.Checkpoint.Store.Dir = t.TempDir()
 		worker.start()
-		var other *sidecar.OtherStoreError
+		var other *failure.OtherStoreError
 		if err := <-worker.done; !errors.As(err, &other) || other.Store != worker.settings.Checkpoint.Store.Dir {
 			t.Errorf("the instance ended with %v", err)
 		}
@@ -285,7 +286,7 @@ func TestBrokersOfAnotherClusterEndAnInstance(t *testing.T) {
 		}
 		worker.settings.Kafka.Brokers = staging.Brokers()
 		worker.start()
-		var other *sidecar.OtherKafkaError
+		var other *failure.OtherKafkaError
 		if err := <-worker.done; !errors.As(err, &other) || other.Own != "staging" {
 			t.Errorf("the instance ended with %v", err)
 		}

@@ -9,40 +9,19 @@ import (
 type (
 	// AnotherInstanceError means that another instance of the job is active.
 	AnotherInstanceError = failure.AnotherInstanceError
-	// EmptyStoreError means that the checkpoint store has lost all checkpoints of the job.
-	EmptyStoreError = failure.EmptyStoreError
 	// InFlightError means that a checkpoint has in-flight records that the changed pipeline cannot
 	// process, for example because their operator was removed.
 	InFlightError = failure.InFlightError
-	// LinkError means that the connection to another worker failed.
-	LinkError = failure.LinkError
 	// LostCheckpointError means that a committed checkpoint cannot be read.
 	LostCheckpointError = failure.LostCheckpointError
-	// LostLedgerError means that the ledger is not the topic in which the job committed.
-	LostLedgerError = failure.LostLedgerError
 	// LostMemberError means that a worker of the attempt has disconnected.
 	LostMemberError = failure.LostMemberError
-	// NewerResultsError means that the job has committed results since a savepoint.
-	NewerResultsError = failure.NewerResultsError
 	// NoSuchCheckpointError means that the store does not have the requested checkpoint.
 	NoSuchCheckpointError = failure.NoSuchCheckpointError
 	// NothingCommittedError means that the store has no committed checkpoint of the job.
 	NothingCommittedError = failure.NothingCommittedError
-	// OtherKafkaError means that an instance and the coordinator use different Kafka clusters.
-	OtherKafkaError = failure.OtherKafkaError
-	// OtherPipelineError means that an instance and the coordinator run different pipelines.
-	OtherPipelineError = failure.OtherPipelineError
-	// OtherSavepointError means that an instance and the coordinator name different savepoints.
-	OtherSavepointError = failure.OtherSavepointError
-	// OtherStoreError means that an instance and the coordinator use different checkpoint stores.
-	OtherStoreError = failure.OtherStoreError
-	// PlanError means that the pipeline cannot be planned for the current topics.
-	PlanError = failure.PlanError
 	// RemoteError is an error of another instance.
 	RemoteError = failure.RemoteError
-	// RestoredError means that the named savepoint was already restored, and that the pipeline
-	// cannot keep all state of the job's last checkpoint since then.
-	RestoredError = failure.RestoredError
 	// SavepointError means that a savepoint cannot be restored.
 	SavepointError = failure.SavepointError
 	// SlowMemberError means that one instance delayed a checkpoint until it timed out.
@@ -53,14 +32,8 @@ type (
 	NullsError = failure.NullsError
 	// StateLossError means that the pipeline cannot keep all stored state.
 	StateLossError = failure.StateLossError
-	// StateValueError means that a stored value does not fit the new type of its field.
-	StateValueError = failure.StateValueError
 	// StopError means that a graceful shutdown did not complete. Nothing is lost.
 	StopError = failure.StopError
-	// StoreError means that a write to the checkpoint store or to state.dir failed.
-	StoreError = failure.StoreError
-	// TopicGoneError means that a topic of the job was deleted and not recreated.
-	TopicGoneError = failure.TopicGoneError
 	// HangError means that a Go function or a system call of an ended attempt does not return.
 	HangError = osprocess.HangError
 )

@@ -119,7 +119,7 @@ func TestBrokersOfAnotherCluster(t *testing.T) {
 			there.running()
 			b.settings.Kafka.Brokers = there.e.Brokers()
 			b.start()
-			var lost *sidecar.LostLedgerError
+			var lost *failure.LostLedgerError
 			if err := <-b.done; !errors.As(err, &lost) || !lost.Strange {
 				t.Errorf("%d transactions: Run returned %v", transactions, err)
 			}
@@ -152,7 +152,7 @@ func TestAStoreThatIsNotMounted(t *testing.T) {
 		b.process(300)
 		b.settings.Checkpoint.Store.Dir = t.TempDir()
 		b.start()
-		var empty *sidecar.EmptyStoreError
+		var empty *failure.EmptyStoreError
 		b.fails(&empty)
 		b.settings.AcceptLoss = []string{empty.Loss()}
 		b.start()
@@ -223,7 +223,7 @@ func TestALedgerOfAnotherNameKnowsNothing(t *testing.T) {
 		b.process(300)
 		b.settings.Ledger += "-2"
 		b.start()
-		var lost *sidecar.LostLedgerError
+		var lost *failure.LostLedgerError
 		if err := <-b.done; !errors.As(err, &lost) || !lost.Renamed {
 			t.Fatalf("Run returned %v", err)
 		}

@@ -16,6 +16,7 @@ import (
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/spectest"
@@ -352,7 +353,7 @@ func TestATopicThatStaysAwayEndsTheJob(t *testing.T) {
 			b.e.DeleteTopic(b.copies)
 			b.produce(100)
 			err := <-b.done
-			var gone *sidecar.TopicGoneError
+			var gone *failure.TopicGoneError
 			if !errors.As(err, &gone) || gone.Topic != b.copies || !gone.OperatorDecides() {
 				t.Errorf("%d transactions: Run returned %v", transactions, err)
 			}

@@ -16,7 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/weirstream/weir/internal/broker/kafka"
-	"github.com/weirstream/weir/sidecar"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/faultproxy"
 	"github.com/weirstream/weir/tests/kafkatest"
@@ -116,7 +116,7 @@ func TestARecreatedLedgerIsDetectedWithoutTopicIDs(t *testing.T) {
 				b.e.Produce(b.settings.Ledger, kafkatest.Record{Key: []byte("another job"), Value: []byte("{}")})
 			}
 			b.start()
-			if err := <-b.done; !errors.As(err, new(*sidecar.LostLedgerError)) {
+			if err := <-b.done; !errors.As(err, new(*failure.LostLedgerError)) {
 				t.Fatalf("Run returned %v", err)
 			}
 			b.acceptLoss()

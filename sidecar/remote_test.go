@@ -18,6 +18,7 @@ import (
 	"github.com/weirstream/weir/consumer"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/virtual"
@@ -99,7 +100,7 @@ func TestARemoteSourceRefusesAnotherCluster(t *testing.T) {
 		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory)
 		b.readRemote(b.e, "topic: eu:"+b.copies)
 		b.start()
-		if err := <-b.done; !errors.As(err, new(*sidecar.PlanError)) || !strings.Contains(err.Error(), "feed itself") {
+		if err := <-b.done; !errors.As(err, new(*failure.PlanError)) || !strings.Contains(err.Error(), "feed itself") {
 			t.Fatalf("a copy of a topic to itself: %v", err)
 		}
 		moveTo := func(id string) {

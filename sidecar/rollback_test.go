@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/sidecar"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/virtual"
@@ -99,7 +100,7 @@ func TestARollbackRequestOverridesTheFlagsOfAnEarlierRestore(t *testing.T) {
 		b.process(20)
 		b.settings.Restore = sidecar.Restore{Savepoint: "earlier", Claim: true}
 		b.start()
-		var newer *sidecar.NewerResultsError
+		var newer *failure.NewerResultsError
 		b.fails(&newer)
 		b.settings.Restore.Replay = newer.Committed
 		b.processRepeating(20, 20)

@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/internal/remote/store/s3store"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/consenttest"
 	"github.com/weirstream/weir/tests/kafkatest"
@@ -119,7 +120,7 @@ func TestASavepointIsRestoredOnce(t *testing.T) {
 
 		b.settings.Restore.Savepoint = "running"
 		b.start()
-		var newer *sidecar.NewerResultsError
+		var newer *failure.NewerResultsError
 		b.fails(&newer)
 		for _, wrong := range []string{"savepoint:running", "backups/2026/running", "/no such/folder"} {
 			b.settings.Restore.Savepoint = wrong
@@ -168,7 +169,7 @@ func TestReplayHoldsOnce(t *testing.T) {
 		b.process(300)
 		b.settings.Restore.Savepoint = "s"
 		b.start()
-		var newer *sidecar.NewerResultsError
+		var newer *failure.NewerResultsError
 		b.fails(&newer)
 		b.settings.Restore.Replay, b.settings.Restore.Claim = newer.Committed, true
 		for range 2 {
@@ -197,7 +198,7 @@ func TestALeftoverFlagAfterAReplayReportsNoRollback(t *testing.T) {
 		b.process(20)
 		b.settings.Restore.Savepoint = "s"
 		b.start()
-		var newer *sidecar.NewerResultsError
+		var newer *failure.NewerResultsError
 		b.fails(&newer)
 		b.settings.Restore.Replay = newer.Committed
 		b.processRepeating(20, 20)

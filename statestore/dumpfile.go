@@ -49,9 +49,6 @@ func (d *DumpFile) Add(e Entry) error {
 	return nil
 }
 
-// Entries is the number of entries added.
-func (d *DumpFile) Entries() int64 { return int64(d.dump.Entries()) } //nolint:gosec // a count
-
 // Groups are the key groups that have entries.
 func (d *DumpFile) Groups() []record.KeyGroup {
 	var groups []record.KeyGroup

@@ -63,8 +63,6 @@ type StepStats struct {
 type (
 	// SourceStatus describes a source with event time, or a table, in one subtask.
 	SourceStatus = sourceclock.SourceStatus
-	// PartitionStatus describes the clock of one partition.
-	PartitionStatus = sourceclock.PartitionStatus
 )
 
 // BehindBounds returns the upper bounds of the buckets of SourceStatus.Behind, in milliseconds.

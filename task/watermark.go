@@ -30,9 +30,6 @@ type Idleness = sourceclock.Idleness
 // Unsorted describes the records of a partition that were far behind its greatest event time.
 type Unsorted = sourceclock.Unsorted
 
-// AddedPartitionError ends an attempt that meets a new partition of a source with event time.
-type AddedPartitionError = sourceclock.AddedPartitionError
-
 // DefaultReadAhead is the number of bytes that a partition may read beyond the job's lowest
 // watermark, unless the options set a number.
 const DefaultReadAhead = 4 << 20

@@ -10,9 +10,6 @@ import (
 // changed pipeline can restore, and depends on neither partition counts nor parallelism.
 type Blueprint = blueprint.Blueprint
 
-// SourceBlueprint is a topic that is read.
-type SourceBlueprint = blueprint.SourceBlueprint
-
 // OperatorBlueprint is one operator.
 type OperatorBlueprint = blueprint.OperatorBlueprint
 
@@ -33,13 +30,6 @@ func PlanVersionOf(text []byte) (int, error) { return released.VersionOf(text) }
 // are, and other values as JSON. The zero value assumes that encoding.
 type KeyForm = blueprint.KeyForm
 
-// CanonicalKeyForm is the number that a blueprint records for the current key form. In that form,
-// {"a":1,"b":2} and {"b":2,"a":1} are one key. In the old form 0, they are two.
-const CanonicalKeyForm = blueprint.CanonicalKeyForm
-
-// UnknownVerbError means that stored state belongs to a verb that this binary does not have.
-type UnknownVerbError = blueprint.UnknownVerbError
-
 // Blueprint describes g.
 func (g *Graph) Blueprint() *Blueprint {
 	return blueprint.Of(g.inner())
@@ -58,7 +48,7 @@ func (g *Graph) KeyForm(stored *OperatorBlueprint) KeyForm {
 }
 
 // StoredState returns the description of a stored operator's state, or nil if it has none. It fails
-// with *UnknownVerbError if g was compiled without the operator's verb.
+// with *blueprint.UnknownVerbError if g was compiled without the operator's verb.
 func (g *Graph) StoredState(stored *OperatorBlueprint) (verb.State, error) {
 	return blueprint.StateOf(g.inner().Verbs, stored)
 }

@@ -17,21 +17,6 @@ const MaxErrorBytes = physical.MaxErrorBytes
 // Description is the serializable form of a plan, for people and programs.
 type Description = physical.Description
 
-// ChainDescription describes one operator chain.
-type ChainDescription = physical.ChainDescription
-
-// InputDescription is an edge that ends in a chain.
-type InputDescription = physical.InputDescription
-
-// SourceDescription is a topic that is read.
-type SourceDescription = physical.SourceDescription
-
-// StepDescription is one operator.
-type StepDescription = physical.StepDescription
-
-// OutputDescription is a topic that is written.
-type OutputDescription = physical.OutputDescription
-
 // Destination is a step or an output that receives in-flight records. Its name is the same in every
 // plan of a pipeline. An edge could not serve as that name, because the parallelism determines
 // which consumers of a stream share an edge. In a changed pipeline, a destination keeps its name

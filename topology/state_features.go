@@ -16,9 +16,6 @@ type StateFeature string
 
 // The features. Instances exchange these names.
 const (
-	// FeatureSecondForm is obsolete, and remains for programs that name it. No plan has it, because
-	// each operator has one state form.
-	FeatureSecondForm StateFeature = "second_form"
 	// FeatureKafkaKeys keeps the rows of a source with a primary_key under their Kafka keys. Only
 	// stored state can have it.
 	FeatureKafkaKeys StateFeature = "kafka_keys"
@@ -31,9 +28,6 @@ const (
 	FeatureMillis StateFeature = "millis"
 	// FeatureKeyOrder marks a plan whose lookups keep the order of declared keys. It too comes from the graph.
 	FeatureKeyOrder StateFeature = "key_order"
-	// FeatureExactSums is obsolete, and remains for programs that name it. No plan has it, because
-	// all sums of floats are exact.
-	FeatureExactSums StateFeature = "exact_sums"
 )
 
 // stateFeatures is in the order in which a plan gets the features.

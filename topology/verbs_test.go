@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/tests/spectest"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
@@ -199,7 +200,8 @@ func TestChangesOfAVerbWithState(t *testing.T) {
 			t.Errorf("%s: KeyChanged is %v", want, got.KeyChanged)
 		}
 	}
-	if _, err := compile(t, linear(nil)).StoredState(&before.Operators[0]); !errors.As(err, new(*UnknownVerbError)) {
+	var unknown *blueprint.UnknownVerbError
+	if _, err := compile(t, linear(nil)).StoredState(&before.Operators[0]); !errors.As(err, &unknown) {
 		t.Errorf("state of an unknown verb: %v", err)
 	}
 }
@@ -287,7 +289,7 @@ func TestLineageOfAVerbWithoutOrigins(t *testing.T) {
 func TestAVerbRecordsItsKeyForm(t *testing.T) {
 	v := once(nil)
 	stored := runnerOf(t, graphWith(t, v, onceSpec("key"))).plan.Blueprint()
-	if form := stored.Operators[0].KeyForm; form != CanonicalKeyForm {
+	if form := stored.Operators[0].KeyForm; form != blueprint.CanonicalKeyForm {
 		t.Errorf("key form %d", form)
 	}
 }

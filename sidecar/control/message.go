@@ -72,13 +72,8 @@ type Deploy struct {
 	Subtasks   int                 `json:"subtasks"`
 	Groups     int                 `json:"groups"`
 	Plan       string              `json:"plan"`
-	// Checks is obsolete, and this release neither sets nor reads it. Every plan now has the record
-	// checks that it used to turn on.
-	Checks bool `json:"checks,omitempty"`
 	// CanonicalKeys names the operators whose state has key form 1; see topology.Plan.CanonicalKeys.
 	CanonicalKeys []string `json:"canonical_keys,omitempty"`
-	// SecondForms is obsolete too, because each operator stores its state in only one form.
-	SecondForms []string `json:"second_forms,omitempty"`
 	// Features has the ways to store state that were chosen for this attempt; see
 	// topology.StateFeature.
 	Features map[topology.StateFeature][]string `json:"features,omitempty"`

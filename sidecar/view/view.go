@@ -101,7 +101,7 @@ func (v *View) Operators() []string {
 }
 
 // Check fails with *OperatorError if one of the operators keeps no state, and with
-// *topology.UnknownVerbError if this binary cannot read its state.
+// *blueprint.UnknownVerbError if this binary cannot read its state.
 func (v *View) Check(operators ...string) error {
 	for _, name := range operators {
 		if _, err := v.reader(name); err != nil {

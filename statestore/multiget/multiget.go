@@ -49,12 +49,9 @@ type Reader struct {
 
 // New returns a reader for the database that is about to be opened with o. o must have its defaults
 // set, a cache, and bytewise key order. New changes o: it adds a listener that closes deleted
-// SSTables, and makes ingested files go directly into a level.
-func New(o *pebble.Options, files Files) *Reader { return NewWithPins(o, files, NewPins(o.Cache)) }
-
-// NewWithPins returns a reader for one of several databases that share their cache, and therefore
-// its pins. New describes what o must have, and how it is changed.
-func NewWithPins(o *pebble.Options, files Files, pins *Pins) *Reader {
+// SSTables, and makes ingested files go directly into a level. Databases that share their cache
+// must also share pins.
+func New(o *pebble.Options, files Files, pins *Pins) *Reader {
 	r := &Reader{files: files, pins: pins, options: o.MakeReaderOptions(), schema: o.KeySchemas[o.KeySchema]}
 	r.options.CacheOpts.CacheHandle = o.Cache.NewHandle()
 	r.buffers = make(idleBuffers, maxIdle)

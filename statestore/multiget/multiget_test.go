@@ -54,7 +54,7 @@ func newBed(t *testing.T, cacheBytes int64, compacts bool) *bed {
 	}
 	o.EnsureDefaults()
 	b := &bed{t: t, options: o}
-	b.reader = multiget.New(o, b)
+	b.reader = multiget.New(o, b, multiget.NewPins(o.Cache))
 	var err error
 	b.db, err = pebble.Open("", o)
 	b.must(err)

@@ -8,13 +8,13 @@ import (
 	"github.com/weirstream/weir/internal/formats/rowfile"
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/remote/dblookup"
-	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 )
 
 // Checkpoints have these names.
 func TestTheNamesOfTopicsStayTheSame(t *testing.T) {
 	csv := rowfile.Layout{Separator: ';', SkipsFirst: true, Columns: []rowfile.Column{{Name: "s", IsText: true}}}
-	table := dblookup.Options{Name: postgres.Name{Table: "t"}, Columns: []schema.Field{{Name: "id"}}}
+	table := dblookup.Options{Name: sqltable.Name{Table: "t"}, Columns: []schema.Field{{Name: "id"}}}
 
 	for description, in := range map[string]Input{
 		`rows ["{}"] key []`:                              {Rows: []string{"{}"}},

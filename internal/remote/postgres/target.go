@@ -20,27 +20,24 @@ type Target struct {
 	sqltable.Spec
 }
 
-// Name is the name of a table.
-type Name = sqltable.Name
-
 // ParseName reads TABLE or SCHEMA.TABLE. Both parts are taken literally.
-func ParseName(text string) (Name, error) {
+func ParseName(text string) (sqltable.Name, error) {
 	parts := strings.Split(text, ".")
 	if len(parts) > 2 {
-		return Name{}, errors.New("has several dots, expected TABLE or SCHEMA.TABLE")
+		return sqltable.Name{}, errors.New("has several dots, expected TABLE or SCHEMA.TABLE")
 	}
 	for _, part := range parts {
 		if err := CheckIdentifier(part); err != nil {
-			return Name{}, err
+			return sqltable.Name{}, err
 		}
 	}
 	if len(parts) == 1 {
-		return Name{Table: text}, nil
+		return sqltable.Name{Table: text}, nil
 	}
 	if strings.HasPrefix(parts[0], "pg_") {
-		return Name{}, errors.New("is in a system schema, expected a schema whose name does not start with pg_")
+		return sqltable.Name{}, errors.New("is in a system schema, expected a schema whose name does not start with pg_")
 	}
-	return Name{Schema: parts[0], Table: parts[1]}, nil
+	return sqltable.Name{Schema: parts[0], Table: parts[1]}, nil
 }
 
 // CheckColumn returns an error unless a table can have a column of that name.

@@ -113,7 +113,7 @@ func open(dir string, o Config, readOnly bool) (*DB, error) {
 		return nil, err
 	}
 	// caches.pins holds the Bloom filters that lookups need but the block cache has evicted.
-	d.many = multiget.NewWithPins(options, tableFiles{o.FS, dir, shared.files, damaged, o.filters}, caches.pins)
+	d.many = multiget.New(options, tableFiles{o.FS, dir, shared.files, damaged, o.filters}, caches.pins)
 	options.ReadOnly, options.DisableAutomaticCompactions = readOnly && len(left) == 0, readOnly
 	options.DisableTableStats = readOnly // only compactions need them
 	err = recovering(func() error {

@@ -79,9 +79,6 @@ func (d *Writer) Append(e Entry, blockSize int) error {
 	return nil
 }
 
-// Entries returns the number of entries written since Start.
-func (d *Writer) Entries() uint64 { return d.entries }
-
 func (d *Writer) add(key, value []byte, deleted bool) {
 	if len(d.block) == 0 {
 		d.head(d.table, d.group)

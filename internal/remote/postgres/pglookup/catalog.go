@@ -12,6 +12,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/remote/dblookup"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 	"github.com/weirstream/weir/internal/remote/postgres"
 	"github.com/weirstream/weir/internal/remote/postgres/pgdial"
 	"github.com/weirstream/weir/internal/report/nearest"
@@ -34,7 +35,7 @@ WHERE typtype <> 'd'`
 
 // catalog describes a table.
 type catalog struct {
-	table postgres.Name
+	table sqltable.Name
 	// computed is true for a view and a foreign table.
 	computed bool
 	columns  map[string]column
@@ -55,7 +56,7 @@ type column struct {
 // A row of catalogQuery has the schema (0) and the name (1) of the table, and whether it is
 // computed (2). Then come a column's name (3), the name (4) and the OID (5) of its type, the OID of
 // its collation (6), and whether that collation is deterministic (7).
-func readCatalog(ctx context.Context, pg *pgconn.PgConn, table postgres.Name) (*catalog, error) {
+func readCatalog(ctx context.Context, pg *pgconn.PgConn, table sqltable.Name) (*catalog, error) {
 	rows, err := pgdial.Query(ctx, pg, catalogQuery, table, table.Folded())
 	if err != nil {
 		return nil, err
@@ -65,7 +66,7 @@ func readCatalog(ctx context.Context, pg *pgconn.PgConn, table postgres.Name) (*
 	}
 
 	c := &catalog{
-		table: postgres.Name{Schema: rows[0][0], Table: rows[0][1]}, computed: rows[0][2] == "t",
+		table: sqltable.Name{Schema: rows[0][0], Table: rows[0][1]}, computed: rows[0][2] == "t",
 		columns: map[string]column{},
 	}
 	for _, r := range rows {

@@ -227,8 +227,6 @@ func (t *Tree) Put(entries ...Entry) error {
 	return t.PutAt(&at, entries[0].Value)
 }
 
-func (t *Tree) putOne(e Entry) error { return t.putDecoded([]Entry{e}, scattered(e.Key, e.Value)) }
-
 // putDecoded stores the entries by decoding the nodes that they belong to. It splits the changed
 // nodes that exceed their limit.
 func (t *Tree) putDecoded(entries []Entry, limits limits) error {

@@ -15,6 +15,9 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// putOne stores e as Put does, but always by decoding its leaf.
+func (t *Tree) putOne(e Entry) error { return t.putDecoded([]Entry{e}, scattered(e.Key, e.Value)) }
+
 // splicing is a table with the optional method Splice, whose calls it counts.
 type splicing struct {
 	*memstate.Table

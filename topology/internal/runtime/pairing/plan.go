@@ -28,9 +28,6 @@ type Plan struct {
 	// conditions.
 	Filters []*expression.Program
 	Pairs   *expression.Scope
-	// Filter remains so that Go programs written for an earlier release still compile. Weir sets
-	// and reads only Filters.
-	Filter *expression.Program
 	// RowFilters are further such conditions, which read only one side.
 	RowFilters [2][]*expression.Program
 	// OnlyCrossings is true if a change of a right row matters only to the left rows that begin or

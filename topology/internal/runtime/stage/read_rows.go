@@ -6,15 +6,6 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// IsRow reports whether an entry of the stage Rows holds a row. A deleted key can have an entry too.
-func IsRow(e verb.Entry) bool {
-	if e.Table != rowsTable {
-		return false
-	}
-	stored, err := readRow(e.Value)
-	return err == nil && stored.row != nil
-}
-
 // ReadRows returns a function that takes the entries of the stage Rows, in the order of their
 // tables. It visits the row, the deleted key or the waiting changes in each. The key of a visited
 // row is valid only during the call. Package stored tests for this method.
