@@ -8,7 +8,6 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
 	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/row"
-	"github.com/weirstream/weir/topology/verb"
 )
 
 // Layout describes the state of an aggregate. It is part of checkpoints and savepoints. The entry of
@@ -40,34 +39,11 @@ type Layout struct {
 	expiry.DeadlineState
 }
 
-// CurrentForm is, despite its name, the oldest form that a restore accepts. LayoutOf gives the form
-// that New writes.
-const CurrentForm = 1
+// Form 1 is the oldest that a restore accepts. Form 2 differs from it only in that its distinct
+// fields share one table, as with Layout.Shared. Form 3 is the one that the operator writes.
+const firstForm, secondForm, thirdForm = 1, 2, 3
 
-// Form 2 differs from form 1 only in that its distinct fields share one table, as with
-// Layout.Shared. Form 3 is the one that the operator writes.
-const secondForm, thirdForm = 2, 3
-
-func (l *Layout) hasKnownForm() bool { return l.Form >= CurrentForm && l.Form <= thirdForm }
-
-// SecondForm returns a copy of a form 1 layout as form 2. It returns nil if l has another form, or
-// if its distinct fields cannot share a table.
-func (l *Layout) SecondForm() verb.State {
-	if l.Form != CurrentForm || !l.canShare() {
-		return nil
-	}
-	second := *l
-	second.Form = secondForm
-	return &second
-}
-
-// SumsFloats reports whether a field may have a float as its total. That holds for an avg of any type
-// but decimal, and for a sum of any type but decimal and int. l may be nil.
-func (l *Layout) SumsFloats() bool {
-	return l != nil && slices.ContainsFunc(l.Fields, func(f Field) bool {
-		return !f.isDecimal() && (f.Function == Avg.String() || f.Function == Sum.String() && f.Type != row.Int.String())
-	})
-}
+func (l *Layout) hasKnownForm() bool { return l.Form >= firstForm && l.Form <= thirdForm }
 
 // Field is one column of an aggregate.
 type Field struct {
@@ -95,14 +71,10 @@ func (f Field) isDistinct() bool { return accumulate.Field(f).Distinct() }
 
 func (f Field) isDecimal() bool { return f.Type == row.Decimal.String() }
 
-// LayoutOf describes the state of columns, in form 3. onCheckpoint stands for emit: on_checkpoint,
-// and life is nil without a TTL.
-func LayoutOf(columns []Column, onCheckpoint bool, life *Lifetime) *Layout {
-	l := &Layout{Form: thirdForm, Time: onCheckpoint, Life: life}
-	for _, c := range columns {
-		l.Fields = append(l.Fields, Field(c.shared().Field()))
-	}
-	return l
+// NewLayout returns a layout of form 3 that has no fields yet. onCheckpoint stands for emit:
+// on_checkpoint, and life is nil without a TTL.
+func NewLayout(onCheckpoint bool, life *Lifetime) *Layout {
+	return &Layout{Form: thirdForm, Time: onCheckpoint, Life: life}
 }
 
 // shared returns the fields as package accumulate has them.
@@ -163,6 +135,3 @@ func (l *Layout) Requote(replace func(string) string) {
 		l.Fields[i].Argument = replace(l.Fields[i].Argument)
 	}
 }
-
-// StoredCalls returns the calls in the order in which an entry stores them.
-func (l *Layout) StoredCalls() []accumulate.Call { return l.shared().Calls() }

@@ -75,10 +75,10 @@ func (f *fold) complete(b *record.Batch, r *record.Record) error {
 	return nil
 }
 
-// mergingPart is Operator.Part for an operator that holds results. While the held results exceed
+// mergingPart is ProcessPart for an operator that holds results. While the held results exceed
 // their memory limit, it only releases some, and takes no further record. The exception is Process,
 // which passes math.MaxInt as bytes because it needs all records processed.
-func (o Operator) mergingPart(b *record.Batch, bytes int) (rest []record.Record, err error) {
+func (o *Operator) mergingPart(b *record.Batch, bytes int) (rest []record.Record, err error) {
 	held, room := o.fold.held, bytes
 	if held.IsFull() && bytes < math.MaxInt {
 		room = 0

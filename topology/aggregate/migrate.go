@@ -239,15 +239,3 @@ func OfKeyGroup(table string) bool {
 // Earlier merges the clock entries of two key groups whose keys are combined. It takes the
 // minimums, so that no key expires by the other group's clock.
 func Earlier(a, b []byte) []byte { return expiry.EarlierMark(a, b) }
-
-// RecordKey returns the key of the records that an entry of a table belongs to, which decides on its key group.
-func RecordKey(table string, key []byte) ([]byte, error) {
-	if !isSeenTable(table) {
-		return key, nil
-	}
-	recordKey, _, ok := verb.SplitKey(key)
-	if !ok {
-		return nil, fmt.Errorf("table %s has the key %q, which does not contain a record key", table, key)
-	}
-	return recordKey, nil
-}

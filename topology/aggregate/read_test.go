@@ -34,7 +34,7 @@ func TestStateReadsAsTheResults(t *testing.T) {
 // TestANumberThatJSONDoesNotKnow must not end a dump.
 func TestANumberThatJSONDoesNotKnow(t *testing.T) {
 	value := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, 1), math.Float64bits(math.Inf(1)))
-	got, err := (&Layout{Form: CurrentForm, Fields: []Field{{Name: "a", Function: "avg"}}}).AppendJSON(nil, value)
+	got, err := (&Layout{Form: firstForm, Fields: []Field{{Name: "a", Function: "avg"}}}).AppendJSON(nil, value)
 	if err != nil || string(got) != `{"a":{"error":"the sum does not fit into 64 bits"}}` {
 		t.Errorf("got %s, %v", got, err)
 	}

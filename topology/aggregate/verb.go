@@ -69,7 +69,7 @@ func compileVerb(c *verb.Compiler) verb.Compiled {
 		NotInKeys: results.NotInKeys(),
 		Traits:    verb.Traits{Results: verb.RunningRows, RejectsCleanly: !results.HasFormulas()},
 	}
-	layout := LayoutOf(nil, c.Args.Get("emit").Text == "on_checkpoint", compileLifetime(c))
+	layout := NewLayout(c.Args.Get("emit").Text == "on_checkpoint", compileLifetime(c))
 	for _, field := range shared.Fields() {
 		layout.Fields = append(layout.Fields, Field(field))
 	}

@@ -67,7 +67,7 @@ func newLastRowWriter(r *ranking, out keyed.TimerWriter) *lastRowWriter {
 		from: r.results.From.Writer().Schema(), to: r.results.To.Writer().Schema(),
 	}
 	// An empty layout supplies today's version of the stored form.
-	w.current.Form = aggregate.LayoutOf(nil, false, nil).Form
+	w.current.Form = aggregate.NewLayout(false, nil).Form
 	w.live, w.wrapped = aggregate.NewMigration(r.last.layout, &w.current), packed.NewObjects(w.from)
 	return w
 }
