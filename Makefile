@@ -157,6 +157,10 @@ lint: ## golangci-lint, which is installed at the first run
 	sed -e 's/build-tags: .*/build-tags: [planted, purego]/' -e '/warn-unused/d' .golangci.yml >$(CACHE)/golangci-variants.yml && \
 	"$$lint" run --allow-parallel-runners --config $(CACHE)/golangci-variants.yml $(OTHER_VARIANTS)
 
+.PHONY: deadcode
+deadcode: ## fails for a function that no program reaches
+	@GO='$(GO)' tests/tools/deadcode.sh
+
 .PHONY: sdk sdk-lint sdk-examples
 sdk: sdk-lint sdk-examples ## the next two targets
 sdk-lint: ## the linters, type checkers and unit tests of the SDKs; needs Python 3.15 and Node.js 26

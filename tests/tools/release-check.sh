@@ -23,6 +23,7 @@ roll integration-compat a stored format, a plan or the peer protocol
 old-kafka integration-old requests to the brokers
 sdk sdk-examples the SDKs or the call protocol
 site site the manual
+deadcode deadcode a caller or a feature that was removed
 deploy deploy-test the compose file, the web page, alerts or packages
 kubernetes kubernetes-test the chart, the sidecar patch, probes or handovers
 guards bench-guard the path of a record"
