@@ -80,8 +80,9 @@ func (h header) check(b *[frameHeader]byte, body []byte) error {
 	return nil
 }
 
-// The flags of a barrier. They encode record.Barrier.Final and record.Barrier.Unsettled.
-const finalFlag, unsettledFlag = 1, 2
+// The flags of a barrier. They encode record.Barrier.Final and record.Barrier.Unsettled. With
+// waitingFlag, the fields Waiting and Raised follow.
+const finalFlag, unsettledFlag, waitingFlag = 1, 2, 4
 
 // appendBarrier appends a barrier.
 func appendBarrier(to []byte, b record.Barrier) []byte {
@@ -92,9 +93,15 @@ func appendBarrier(to []byte, b record.Barrier) []byte {
 	if b.Unsettled {
 		flags |= unsettledFlag
 	}
+	if b.Waiting != 0 || b.Raised != 0 {
+		flags |= waitingFlag
+	}
 	to = binary.AppendVarint(to, int64(b.Checkpoint))
 	to = binary.AppendVarint(to, int64(b.Attempt))
 	to = append(to, flags)
+	if flags&waitingFlag != 0 {
+		to = binary.AppendVarint(binary.AppendUvarint(to, b.Waiting), b.Raised)
+	}
 	to = binary.AppendVarint(to, b.Next.ProducerID)
 	to = binary.AppendVarint(to, int64(b.Next.Epoch))
 	return appendBytes(to, []byte(b.Next.TransactionalID))
@@ -102,7 +109,7 @@ func appendBarrier(to []byte, b record.Barrier) []byte {
 
 // maxBarrier returns an upper bound on the encoded size of b.
 func maxBarrier(b record.Barrier) int {
-	return 1 + 5*binary.MaxVarintLen64 + len(b.Next.TransactionalID)
+	return 1 + 7*binary.MaxVarintLen64 + len(b.Next.TransactionalID)
 }
 
 // decodeBarrier reads the output of appendBarrier. It rejects a body that is truncated, has bytes
@@ -112,11 +119,14 @@ func decodeBarrier(body []byte) (b record.Barrier, err error) {
 	b.Checkpoint, b.Attempt = record.CheckpointID(d.varint()), record.Attempt(d.varint())
 	flags := d.byte()
 	b.Final, b.Unsettled = flags&finalFlag != 0, flags&unsettledFlag != 0
+	if flags&waitingFlag != 0 {
+		b.Waiting, b.Raised = d.uvarint(), d.varint()
+	}
 	b.Next.ProducerID = d.varint()
 	epoch := d.varint()
 	b.Next.Epoch = int16(epoch) //nolint:gosec // checked below
 	b.Next.TransactionalID = string(d.bytes(d.uvarint()))
-	if d.failed || d.at < len(body) || flags > finalFlag|unsettledFlag || int64(b.Next.Epoch) != epoch {
+	if d.failed || d.at < len(body) || flags > finalFlag|unsettledFlag|waitingFlag || int64(b.Next.Epoch) != epoch {
 		return b, errBody
 	}
 	return b, nil

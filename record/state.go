@@ -45,7 +45,7 @@ type StateHandle struct {
 
 // InFlight locates the in-flight records that one subtask has stored for one checkpoint.
 type InFlight struct {
-	// Subtask is the subtask that wrote them.
+	// Subtask is the subtask that wrote them, or a greater number; see IsHeldBlock.
 	Subtask int `json:"subtask"`
 	// Format is the version of the layout of the file.
 	Format int `json:"format"`
@@ -61,6 +61,11 @@ type InFlight struct {
 	Channels []Channel `json:"channels"`
 	Blob     Blob      `json:"blob"`
 }
+
+// IsHeldBlock reports whether the file has rows that an output holds beyond its memory. A subtask
+// can have many such files. It numbers them by adding rising multiples of Subtasks to its own
+// number. Their rows precede all other in-flight records for their topic.
+func (f *InFlight) IsHeldBlock() bool { return f.Subtasks > 0 && f.Subtask >= f.Subtasks }
 
 // Channel describes the in-flight records from one subtask to another.
 type Channel struct {

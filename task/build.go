@@ -3,6 +3,7 @@ package task
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -104,24 +105,15 @@ func buildChains(s *Subtask) {
 }
 
 // markSinks gives the sink to each chain that writes to an output, and counts those chains. It also
-// sets up what an output holds until a settled barrier: all rows if it is netted (netted.go), and
-// otherwise the tombstones of rows that the query may insert again a moment later (tombstones.go).
+// sets up what the outputs hold until a barrier (held_output.go).
 func markSinks(s *Subtask) {
-	p := s.opts.Plan
+	p, writers := s.opts.Plan, map[int][]int{}
 	mark := func(chain int, out []topology.Target) {
 		for _, t := range out {
-			if t.Kind != topology.ToOutput {
-				continue
-			}
-			s.chains[chain].sink = s.opts.Sink
-			addWhole(s, s.chains[chain], t.Index)
-			switch {
-			// The plans of some tests describe no outputs.
-			case t.Index >= len(p.Outputs):
-			case p.Outputs[t.Index].Netted:
-				addNetted(s, s.chains[chain], t.Index)
-			default:
-				addHeldTombstones(s, s.chains[chain], t.Index)
+			if t.Kind == topology.ToOutput && !slices.Contains(writers[t.Index], chain) {
+				s.chains[chain].sink = s.opts.Sink
+				writers[t.Index] = append(writers[t.Index], chain)
+				addWhole(s, s.chains[chain], t.Index)
 			}
 		}
 	}
@@ -133,6 +125,12 @@ func markSinks(s *Subtask) {
 	}
 	for _, e := range p.Edges {
 		mark(e.To, e.Out)
+	}
+	// Chain 0 cannot take in-flight records after a restore. It gets no changes of a table either.
+	for i := range p.Outputs {
+		if chains := writers[i]; len(chains) == 1 && chains[0] > 0 {
+			addHeldOutput(s, s.chains[chains[0]], i, &p.Outputs[i])
+		}
 	}
 	for _, c := range s.chains {
 		if c.sink != nil {
@@ -163,6 +161,7 @@ func buildSteps(s *Subtask) error {
 	for i := range s.steps {
 		s.steps[i].fused = fuseFrom(s, i)
 	}
+	markOutputs(s)
 	return nil
 }
 

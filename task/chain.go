@@ -41,17 +41,19 @@ type chain struct {
 	// settled barrier. Each barrier then waits for the due work of the chain.
 	settles bool
 	// unsettled is true if the next barrier to pass has left unfinished work behind, here or upstream.
-	// That barrier does not release what netted and tombstones hold, and goes on marked as unsettled.
+	// That barrier does not release what the outputs hold, and goes on marked as unsettled.
 	unsettled bool
+	// waiting has the outputs for which the next barrier has left a part of a change in the state of a
+	// step, here or upstream. raised is the greatest record.Barrier.Raised so far (split_changes.go).
+	waiting outputSet
+	raised  int64
 	// catchingUp is true within a call that does due work for the passing barrier. Unlike pending
 	// output, the results of that work may wait in the replay queue for capacity; see flushing.
 	// caughtUp is true once the barrier has stopped waiting for the due work of the step that it passes
 	// next. Only then does that step emit its pending output.
 	catchingUp, caughtUp bool
-	// netted and tombstones hold the rows and the tombstones of the chain's outputs that wait for a
-	// settled barrier (netted.go, tombstones.go).
-	netted     []*nettedOutput
-	tombstones tombstoneHolders
+	// held has the chain's outputs that hold records until a barrier (held_output.go).
+	held heldOutputs
 	// ahead is the replay queue, which comes before anything that the inputs deliver. It holds the
 	// restored in-flight records, and records whose results found no capacity. Their memory is never
 	// reused, because an unaligned barrier shares it with its checkpoint.

@@ -43,6 +43,10 @@ type checkpoint struct {
 	// records.
 	overtaking bool
 	overtaken  []Overtaken
+	// held counts the elements of overtaken that wait for a later barrier.
+	held int
+	// blocks has the rows that outputs hold on disk, oldest first (row_log.go).
+	blocks []heldBlock
 	// leavesResults is true if the barrier has passed a step whose results were due or being computed.
 	// Such a barrier normally does not raise the watermark of a topic that the job reads back
 	// (flushes.go).
@@ -151,15 +155,8 @@ func (s *Subtask) forward(c *chain) error {
 	}
 	// These outputs write before the barrier is sent on. A topic may refuse one of their rows, and
 	// the dead letter of that row must precede the barrier.
-	for _, n := range c.netted {
-		if err := n.pass(s, cp, c.unsettled); err != nil {
-			return err
-		}
-	}
-	for _, h := range c.tombstones {
-		if err := h.pass(s, cp, c.unsettled); err != nil {
-			return err
-		}
+	if done, err := passHeld(s, c); err != nil || !done {
+		return err
 	}
 	passWhole(s, c, cp)
 
@@ -169,7 +166,8 @@ func (s *Subtask) forward(c *chain) error {
 	cp.leavesResults = cp.leavesResults || c.asyncBusy() || c.paused > 0 || s.time.behind()
 	cp.serviceDown = cp.serviceDown || awaitsOutage(s, c)
 	b := cp.barrier
-	b.Unsettled, c.unsettled = c.unsettled, false
+	b.Unsettled, b.Waiting, b.Raised = c.unsettled, uint64(c.waiting), c.raised
+	c.unsettled, c.waiting = false, 0
 	c.phase, c.passing, c.passed, c.ended = processing, nil, b.Checkpoint, b.Final
 	for _, ch := range c.out {
 		ch.Send(exchange.Message{Barrier: b})
@@ -257,6 +255,7 @@ func (s *Subtask) checkpointOf(b record.Barrier) *checkpoint {
 // (failing.go).
 func (s *Subtask) passStep(c *chain, i int) (more bool, err error) {
 	st, cp := &s.steps[i], c.passing
+	noteWaiting(s, c, i)
 	err = s.steps[i].call(func(op verb.Operator) (err error) {
 		more, err = op.Barrier(cp.id, &st.owed)
 		return err
@@ -271,7 +270,6 @@ func (s *Subtask) passStep(c *chain, i int) (more bool, err error) {
 		return more, err
 	}
 
-	noteWaitingForTTL(s, c, i)
 	st.retrier.store(cp)
 	c.unsettled = c.unsettled || st.retrier.Paused()
 	cp.unfinished.noteState(cp.id, i, st)

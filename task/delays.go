@@ -78,6 +78,9 @@ func delaysOf(cp *checkpoint, plan *topology.Plan) (behind bool, delays []Delay)
 	for _, o := range cp.overtaken {
 		targets = append(targets, o.Targets...)
 	}
+	for _, b := range cp.blocks {
+		targets = append(targets, b.target)
+	}
 	if len(targets) > 0 {
 		delays = append(delays, Delay{Topics: topicsBehind(plan, targets)})
 	}

@@ -87,11 +87,14 @@
 // unsettled if it stops waiting for that, overtakes a record, or passes a paused step. It then stays
 // unsettled in all chains downstream, in every subtask.
 //
-// Three things wait for a settled barrier: the rows of netted outputs (netted.go), tombstones whose
-// rows may return (tombstones.go), and the errors of a table's rows (failing.go).
+// Three things wait for a settled barrier: the rows of netted outputs (held_output.go), tombstones
+// whose rows may return (tombstones.go), and the errors of a table's rows (failing.go).
 // An unsettled barrier stores them as in-flight data, and they wait again after a restore.
 // The coordinator then pauses the sources, so that the unfinished work can end. It does not pause
 // them while calls wait for a service that is down.
+//
+// They also wait, for a limited time, while a part of a change waits in the state of a step, as in the
+// backlog of a TTL (split_changes.go). That wait needs further input, so the sources do not pause.
 //
 // Report.Settled, and the fields and methods named settled, mean more: no work at all is left. Only a
 // job with finite input or a repair asks for that, to know when it is done (finite.go).

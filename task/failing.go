@@ -90,6 +90,15 @@ func holdsErrors(s *Subtask) bool {
 	return false
 }
 
+// holdsFatalError reports whether the oldest error that step i holds would stop the job.
+func holdsFatalError(s *Subtask, i int) bool {
+	if s.steps[i].failing.Len() == 0 {
+		return false
+	}
+	oldest := s.steps[i].failing.Oldest()
+	return s.opts.Plan.Steps[i].RejectionFor(oldest.Record.Source, oldest.Cause).Policy == topology.Fail
+}
+
 // rejectOldest applies on_error to the oldest error that step i holds.
 func rejectOldest(s *Subtask, i int) error {
 	f := s.steps[i].failing.Take()
@@ -102,12 +111,19 @@ func rejectOldest(s *Subtask, i int) error {
 // and the next attempt runs without merging.
 func passFailing(s *Subtask, c *chain, i int) error {
 	st := &s.steps[i]
+	// A row may fail only because a part of its change still waits upstream (split_changes.go). That
+	// must not stop the job. The barrier becomes unsettled, so that the row's tombstone waits too.
+	waits := c.waiting&st.outputs != 0 && holdsFatalError(s, i)
+	if isOver := st.patience.isOver(waits, s.opts.Now()); waits && !isOver {
+		c.unsettled = true
+	}
+
 	if c.unsettled && st.failing.Len() > 0 {
 		if err := refuseToStoreMerged(s, i); err != nil {
 			return err
 		}
 		c.passing.hold(s.opts.Index, topology.Target{Kind: topology.ToStep, Index: i}, st.failing.Stored())
-		c.passing.asksToSettle = true
+		c.passing.asksToSettle = c.passing.asksToSettle || !waits
 		return nil
 	}
 

@@ -28,7 +28,7 @@ type flushes struct {
 // f.passed, if the writes of the previous f.passed are acknowledged. A barrier that has left
 // results behind is skipped, but at most maxUnflushed of them in a row.
 func (f *flushes) note(cp *checkpoint) {
-	if (cp.leavesResults || len(cp.overtaken) > 0) && f.unflushed < maxUnflushed {
+	if (cp.leavesResults || cp.hasInFlight()) && f.unflushed < maxUnflushed {
 		f.unflushed++
 		return
 	}

@@ -166,6 +166,8 @@ func (c *checkpoint) overtake(o Overtaken) {
 	}
 }
 
+func (c *checkpoint) hasInFlight() bool { return len(c.overtaken)+len(c.blocks) > 0 }
+
 // gathered reports whether all in-flight records of cp are known. Every input must have delivered
 // the barrier, and every channel to another instance must have sent it or moved it ahead of its
 // records. A final barrier overtakes nothing in those channels, so they do not matter for it. The

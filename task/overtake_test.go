@@ -212,7 +212,7 @@ func (f *flight) add(t *rapid.T, i int, in *script, from *cut) {
 		Positions: positions, Logger: slog.New(slog.DiscardHandler), Report: f.report, Alignment: f.alignment,
 		Restored: from.restoredTo(i),
 		Paused:   len(from.overtaken) > 0,
-		Keep: func(_ context.Context, n record.CheckpointID, overtaken []Overtaken) (record.InFlight, error) {
+		Keep: func(_ context.Context, n record.CheckpointID, _ int, overtaken []Overtaken) (record.InFlight, error) {
 			f.mu.Lock()
 			defer f.mu.Unlock()
 			f.cutOf(n).overtaken[i] = overtaken

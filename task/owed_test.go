@@ -76,7 +76,7 @@ func owe(t *testing.T, plan *topology.Plan, a Alignment) {
 		State:     func(int) (State, error) { return mapState{&tableMap{m: map[string][]byte{}}}, nil },
 		Positions: map[record.SourcePartition]record.Position{{}: {}}, Logger: slog.New(slog.DiscardHandler), Alignment: a,
 		Report: func(_ context.Context, r Report) error { reported <- r; return nil },
-		Keep: func(context.Context, record.CheckpointID, []Overtaken) (record.InFlight, error) {
+		Keep: func(context.Context, record.CheckpointID, int, []Overtaken) (record.InFlight, error) {
 			return record.InFlight{}, nil
 		},
 	})

@@ -133,6 +133,8 @@ func (s *Subtask) receive(c *chain, input int, m exchange.Message) error {
 		c.first = time.Now()
 	}
 	c.unsettled = c.unsettled || m.Barrier.Unsettled
+	c.waiting |= outputSet(m.Barrier.Waiting)
+	c.raised = max(c.raised, m.Barrier.Raised)
 	aligned, err := c.arrive(input, m.Barrier)
 	if err != nil || !aligned {
 		return err
@@ -141,9 +143,9 @@ func (s *Subtask) receive(c *chain, input int, m exchange.Message) error {
 }
 
 // arrive gives a barrier to the aligner. The aligner requires a barrier to be the same on all
-// inputs, so arrive clears Unsettled, which each sender sets for itself.
+// inputs, so arrive clears the fields that each sender sets for itself.
 func (c *chain) arrive(input int, b record.Barrier) (aligned bool, err error) {
-	b.Unsettled = false
+	b.Unsettled, b.Waiting, b.Raised = false, 0, 0
 	return c.aligner.Arrive(input, b)
 }
 
@@ -185,8 +187,8 @@ func (s *Subtask) deliver(chain int, targets []topology.Target, b *record.Batch)
 	return nil
 }
 
-// deliverTo passes b to one target. An output may hold rows (netted.go) or tombstones
-// (tombstones.go) back until a settled barrier. Otherwise they go to the sink.
+// deliverTo passes b to one target. An output may hold records back until a barrier
+// (held_output.go). Otherwise they go to the sink.
 func (s *Subtask) deliverTo(chain int, t topology.Target, b *record.Batch) error {
 	switch t.Kind {
 	case topology.ToStep:
@@ -198,10 +200,7 @@ func (s *Subtask) deliverTo(chain int, t topology.Target, b *record.Batch) error
 	// A tombstone may have inherited a header from the input that marks it as provisional. Consumers
 	// might then skip a real deletion, so makePlain removes that header.
 	makePlain(s, t.Index, b.Records)
-	if n := s.chains[chain].nettedFor(t.Index); n != nil {
-		return n.add(s, b.Records)
-	}
-	if h := s.chains[chain].tombstones.of(t.Index); h != nil {
+	if h := s.chains[chain].held.of(t.Index); h != nil {
 		return h.add(s, b.Records)
 	}
 	return s.write(chain, t.Index, b.Records)

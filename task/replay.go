@@ -18,7 +18,8 @@ type Replay struct {
 	// own and others have the records for each subtask. own has those that their receiver had
 	// stored in the checkpoint. others has those that no subtask had received yet, such as records
 	// on their way to another instance. The records in own are older, and come first.
-	own, others map[int][]Restored
+	// blocks has the rows that outputs have held on disk, which are older still.
+	blocks, own, others map[int][]Restored
 	// rereads are by subtask. skips caches Plan.RereadSkips, and route is that of the last reread record.
 	rereads map[int][]Reread
 	skips   map[rereadRoute]map[topology.Target]bool
@@ -38,7 +39,8 @@ type rereadRoute struct {
 // NewReplay returns a Replay that keeps the records of the subtasks for which runs is true.
 func NewReplay(plan *topology.Plan, runs func(subtask int) bool) *Replay {
 	return &Replay{
-		plan: plan, runs: runs, own: map[int][]Restored{}, others: map[int][]Restored{},
+		plan: plan, runs: runs,
+		blocks: map[int][]Restored{}, own: map[int][]Restored{}, others: map[int][]Restored{},
 		rereads: map[int][]Reread{}, skips: map[rereadRoute]map[topology.Target]bool{},
 	}
 }
@@ -128,7 +130,7 @@ func (r *Replay) Rereads(subtask int) []Reread { return r.rereads[subtask] }
 
 // Restored returns the in-flight records of the checkpoint that a subtask gets.
 func (r *Replay) Restored(subtask int) []Restored {
-	all := slices.Concat(r.own[subtask], r.others[subtask])
+	all := slices.Concat(r.blocks[subtask], r.own[subtask], r.others[subtask])
 	slices.SortStableFunc(all, furtherFirst)
 	return all
 }

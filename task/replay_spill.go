@@ -19,19 +19,24 @@ import (
 const maxForwardedInMemory = 4 << 20
 
 // AddOrSpill takes records of channel c of the file h. If the restore has forwarded them from the
-// state of another step, it may keep them in a temporary file in dir.
+// state of another step, or if an output has held them on disk, it may keep them in a temporary file
+// in dir.
 func (r *Replay) AddOrSpill(h *record.InFlight, c record.Channel, records []record.Record, dir string) error {
 	// Forwarded records were never sent to a subtask, so c.To is negative for them. Input records
 	// that are to be read again (IsReread) are not spilled either: Add keeps them in a queue of their
 	// own.
-	if c.To >= 0 || topology.IsReread(c.Into) {
+	if c.To >= 0 && !h.IsHeldBlock() || topology.IsReread(c.Into) {
 		r.Add(h, c, records)
 		return nil
 	}
 
 	r.disk.Dir = dir
 	// A temporary Replay sorts the records by subtask and target, so that only the new entries are
-	// spilled. They all land in part.others, because no subtask has received them.
+	// spilled. They all land in part.others, because c.To is not the number of the file.
+	to := r.others
+	if h.IsHeldBlock() {
+		to = r.blocks
+	}
 	part := NewReplay(r.plan, r.runs)
 	part.Add(h, c, records)
 	for subtask, entries := range part.others {
@@ -40,7 +45,7 @@ func (r *Replay) AddOrSpill(h *record.InFlight, c record.Channel, records []reco
 				return err
 			}
 		}
-		r.others[subtask] = append(r.others[subtask], entries...)
+		to[subtask] = append(to[subtask], entries...)
 	}
 	return nil
 }
@@ -63,7 +68,7 @@ func (r *Replay) spill(entry *Restored) error {
 func (r Restored) isSpilled() bool { return r.spilled != nil }
 
 // take returns the records of r. It may be called once.
-func (r Restored) take() (records []record.Record, _ error) {
+func (r Restored) take() ([]record.Record, error) {
 	if !r.isSpilled() {
 		return r.Records, nil
 	}
@@ -72,7 +77,12 @@ func (r Restored) take() (records []record.Record, _ error) {
 	if err != nil {
 		return nil, err
 	}
-	err = exchange.ReadRecords(content, func(_ uint32, b *record.Batch) error {
+	return decodeRecords(content)
+}
+
+// decodeRecords reverses exchange.AppendRecords.
+func decodeRecords(content []byte) (records []record.Record, _ error) {
+	err := exchange.ReadRecords(content, func(_ uint32, b *record.Batch) error {
 		records = append(records, b.Records...)
 		return nil
 	})

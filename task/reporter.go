@@ -2,6 +2,7 @@ package task
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync/atomic"
 	"time"
@@ -26,6 +27,8 @@ type reporter struct {
 	// written is the newest checkpoint whose writes are acknowledged. writtenMore signals a change.
 	written     atomic.Int64
 	writtenMore chan struct{}
+	// blocks counts the blocks of held rows that have been stored.
+	blocks int
 }
 
 func newReporter(o *Options) *reporter {
@@ -86,7 +89,8 @@ func (r *reporter) save(ctx context.Context, cp *checkpoint) error {
 		Attempt: r.opts.Attempt, Checkpoint: cp.id, Subtask: r.opts.Index, Positions: cp.positions,
 		Align: cp.aligned, Freeze: cp.froze, ServiceDown: cp.serviceDown, Unsorted: cp.unsorted,
 		Idleness: cp.idleness, AsksToSettle: cp.asksToSettle, Unsettled: cp.unsettledTopics,
-		Overtook: cp.overtaking, Idle: cp.idle, Settled: cp.settled && len(cp.overtaken) == 0, Results: cp.results,
+		Moving:   len(cp.overtaken) > cp.held,
+		Overtook: cp.overtaking, Idle: cp.idle, Settled: cp.settled && !cp.hasInFlight(), Results: cp.results,
 	}
 	report.Behind, report.Delays = delaysOf(cp, r.opts.Plan)
 	begin := time.Now()
@@ -96,12 +100,8 @@ func (r *reporter) save(ctx context.Context, cp *checkpoint) error {
 	}
 	report.States = states
 
-	if len(cp.overtaken) > 0 {
-		h, err := r.opts.Keep(ctx, cp.id, cp.overtaken)
-		if err != nil {
-			return fmt.Errorf("checkpoint %d, what was in flight: %w", cp.id, err)
-		}
-		report.InFlight = append(report.InFlight, h)
+	if report.InFlight, err = r.keepInFlight(ctx, cp); err != nil {
+		return fmt.Errorf("checkpoint %d, what was in flight: %w", cp.id, err)
 	}
 	failpoint.Pass(failpoint.StateStored)
 	if cp.durable != nil { // with Options.Synchronous, the subtask's loop has been waiting for this
@@ -115,6 +115,39 @@ func (r *reporter) save(ctx context.Context, cp *checkpoint) error {
 	failpoint.Pass(failpoint.WritesAcknowledged)
 	report.Write = time.Since(begin)
 	return r.opts.Report(ctx, report)
+}
+
+// keepInFlight stores the in-flight records of cp, and returns their files, oldest first.
+func (r *reporter) keepInFlight(ctx context.Context, cp *checkpoint) (files []record.InFlight, _ error) {
+	for _, b := range cp.blocks {
+		if err := errors.Join(r.keepBlock(ctx, cp.id, b), b.records.Release()); err != nil {
+			return nil, err
+		}
+		files = append(files, *b.stored)
+	}
+	if len(cp.overtaken) == 0 {
+		return files, nil
+	}
+
+	file, err := r.opts.Keep(ctx, cp.id, r.opts.Index, cp.overtaken)
+	return append(files, file), err
+}
+
+// keepBlock stores b, unless an earlier checkpoint has done so.
+func (r *reporter) keepBlock(ctx context.Context, n record.CheckpointID, b heldBlock) error {
+	if b.stored != nil {
+		return nil
+	}
+	records, err := b.read()
+	if err != nil {
+		return err
+	}
+
+	r.blocks++
+	number := r.opts.Index + r.blocks*r.opts.Plan.Subtasks
+	file, err := r.opts.Keep(ctx, n, number, []Overtaken{heldAt(r.opts.Index, b.target, records)})
+	b.stored = &file
+	return err
 }
 
 // smallAtOnce bounds the small snapshots that one subtask persists at the same time.

@@ -259,6 +259,9 @@ type Report struct {
 	// unaligned.
 	InFlight []record.InFlight
 	Overtook bool
+	// Moving is true if some in-flight records are not held for a later barrier, and so go on by
+	// themselves. Only a caller in the same process gets it.
+	Moving bool `json:"-"`
 	// Align is how long channels were blocked for alignment. Freeze is how long processing paused
 	// to freeze state. Persist is how long it took to make the state durable. Write is the further
 	// wait for the acknowledgement of the sink's writes.
@@ -357,8 +360,12 @@ type Options struct {
 	// copy-on-write.
 	Synchronous bool
 	// Keep persists the in-flight records of checkpoint n. It may be nil if there never are any.
-	// The rules of Snapshot.Persist apply.
-	Keep func(ctx context.Context, n record.CheckpointID, overtaken []Overtaken) (record.InFlight, error)
+	// The rules of Snapshot.Persist apply. file is the value for record.InFlight.Subtask. Later
+	// checkpoints may refer to the result too.
+	Keep func(ctx context.Context, n record.CheckpointID, file int, overtaken []Overtaken) (record.InFlight, error)
+	// SpillDir has the temporary files of the rows that outputs hold. If it is empty, they are in the
+	// system's directory for such files.
+	SpillDir string
 	// Restored are the records that were in flight to this subtask, in their order, at the
 	// checkpoint that it is restored from.
 	Restored []Restored

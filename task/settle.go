@@ -45,11 +45,11 @@ func payloadBytes(records []record.Record) (n int) {
 }
 
 // markSettling sets chain.settles in each chain that leads to an output which holds back all its
-// rows (netted.go) or all its tombstones (tombstones.go) until a settled barrier. An edge always
-// leads to a later chain, so one pass from the last chain backward is enough.
+// rows or all its tombstones until a settled barrier (held_output.go). An edge always leads to a
+// later chain, so one pass from the last chain backward is enough.
 func markSettling(s *Subtask) {
 	for _, c := range slices.Backward(s.chains) {
-		c.settles = len(c.netted) > 0 || slices.ContainsFunc(c.tombstones, (*heldTombstones).holdsAll)
+		c.settles = slices.ContainsFunc(c.held, func(h *heldOutput) bool { return h.planned.AwaitsSettled() })
 		c.settles = c.settles || len(c.whole) > 0 // see whole.go
 		for _, e := range s.opts.Plan.Edges {
 			c.settles = c.settles || e.From == c.index && s.chains[e.To].settles

@@ -71,9 +71,9 @@ func TestAWatermarkDoesNotOvertakeParkedRecords(t *testing.T) {
 func TestHeldRowsAreStoredBeforeNewerOnes(t *testing.T) {
 	s := timedSubtask(t, &endlessFanOut{}, mapState{&tableMap{}}, new(time.Unix(100, 0)))
 	c, output := s.chains[1], topology.Target{Kind: topology.ToOutput}
-	addNetted(s, c, output.Index)
+	addHeldOutput(s, c, output.Index, &topology.Output{Netted: true})
 	row := func(value string) []record.Record { return []record.Record{{Key: []byte("k"), Value: []byte(value)}} }
-	if err := c.netted[0].add(s, row("old")); err != nil {
+	if err := c.held[0].add(s, row("old")); err != nil {
 		t.Fatal(err)
 	}
 	c.ahead = []Restored{{Target: output, Records: row("new")}}

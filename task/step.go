@@ -27,11 +27,18 @@ type step struct {
 	// awaitsTTL and awaitsLoad are true if that call has left records that wait for a TTL or a loading
 	// table. A checkpoint then reports the step as having unfinished work (delays.go).
 	advanced, awaitsTTL, awaitsLoad bool
+	// awaitsTable, raised and firstDue are from the verb.Progress of that call, and outputs has those
+	// that the results of the step can reach (split_changes.go).
+	awaitsTable      bool
+	raised, firstDue int64
+	outputs          outputSet
 	// firedBytes is the size of the results of the last call of Advance. A barrier adds these up, to
 	// limit how long it waits for due work while a state is at its dirty limit (settle.go).
 	firedBytes int
 	// failing has the errors that wait for a settled barrier.
+	// patience limits their wait for a change that is incomplete.
 	failing  *failing.Rows
+	patience patience
 	name     string
 	operator verb.Operator
 	// merges is true if the step holds its results until the barrier, and passes on only the last

@@ -25,9 +25,8 @@ type Subtask struct {
 	// sinks counts the chains that write to outputs. sunk counts those that have passed the current
 	// barrier.
 	sinks, sunk int
-	// netted has the netted outputs of all chains.
-	netted     []*nettedOutput
-	tombstones tombstoneHolders
+	// held has the outputs of all chains that hold records until a barrier.
+	held heldOutputs
 	// keyless and visible are reused buffers: toSink copies records into keyless to remove their
 	// keys, and the method write copies them into visible to change their timestamps.
 	keyless, visible []record.Record
@@ -378,7 +377,7 @@ func (s *Subtask) read() (bool, error) {
 // because that barrier may be enough.
 func (s *Subtask) urge() {
 	passing := slices.ContainsFunc(s.open, func(cp *checkpoint) bool { return cp.left > 0 })
-	if s.urged || passing || !s.keyed.filling() && !s.tombstones.filling() {
+	if s.urged || passing || !s.keyed.filling() && !s.held.filling() {
 		return
 	}
 	s.urged = true

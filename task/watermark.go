@@ -415,6 +415,7 @@ func fire(s *Subtask, i int, w record.Watermark) (p verb.Progress, err error) {
 	st.advanced = true
 	st.firedBytes = payloadBytes(st.owed.Records)
 	st.awaitsTTL, st.awaitsLoad = p.WaitingForTTL > 0, w.Loading && p.Buffered > 0
+	st.awaitsTable, st.raised, st.firstDue = p.WaitsForTable, p.Raised, p.FirstDue
 	if s.commands.sealed.Load() != nil {
 		p.Alarm = time.Time{} // Seal has stopped the operator's clock, so no alarm can become due
 	}

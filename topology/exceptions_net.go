@@ -22,7 +22,7 @@ func NetExceptions(g *Graph, _ bool) []Exception {
 
 	for i := range inner.Sinks {
 		k := &inner.Sinks[i]
-		if !netted.Nets(k) {
+		if !netted.WritesNet(k) {
 			continue
 		}
 		for _, name := range k.From {
@@ -31,10 +31,10 @@ func NetExceptions(g *Graph, _ bool) []Exception {
 
 		list.addIf(true, "input_partitions", "sources",
 			"A checkpoint may have read one partition further than another, and may end inside a producer's transaction.")
-		list.addIf(inner.HasOtherWriters(k), "shared_topic", "sinks."+k.Name,
+		list.addIf(netted.Nets(k) && inner.HasOtherWriters(k), "shared_topic", "sinks."+k.Name,
 			"The topic has several inputs. If two of them change one key in a checkpoint, either may win.")
 		list.addIf(netting.IsBehindTTL(inner, k), "ttl", "sinks."+k.Name,
-			"In a backlog, a TTL can hold a part of a change back. The notice split_by_ttl tells when.")
+			"In a backlog, rows wait up to 30 seconds for a TTL. The notice unsettled_written tells if that was too short.")
 	}
 
 	list.delays(inner, feeds)

@@ -43,10 +43,10 @@ func NewlyNetted(g *Graph, stored []byte) (sinks []string) {
 		// The empty cases need no warning: the sink writes every update, the topic is new, the topic
 		// got net changes already, or one of the two assumptions above applies.
 		switch {
-		case !netted.Nets(k), !slices.ContainsFunc(before.Sinks, sameTopic):
+		case !netted.WritesNet(k), !slices.ContainsFunc(before.Sinks, sameTopic):
 		case before.IsNetted(k.TopicLabel()):
 		case version <= firstNettingVersion && k.Encoding.NetChanges: // such a plan does not tell
-		case version == firstNettingVersion && !hasNewOperator(before, g.Blueprint(), k):
+		case version == firstNettingVersion && netted.Nets(k) && !hasNewOperator(before, g.Blueprint(), k):
 		default:
 			sinks = append(sinks, k.Name)
 		}

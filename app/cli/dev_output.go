@@ -221,7 +221,7 @@ func devNote(g *topology.Graph) string {
 	if len(g.Sinks) == 0 {
 		return "note: a blackhole discards its rows; weir sql shows the rows of a query\n"
 	}
-	if netted := topology.NettedByDefault(g); len(netted) > 0 {
+	if netted := topology.NettedSinks(g); len(netted) > 0 {
 		return "note: weir dev shows every intermediate row of " + strings.Join(netted, ", ") +
 			"; a job writes only the net changes of each checkpoint\n"
 	}

@@ -26,6 +26,8 @@ type attempt struct {
 	// open is the checkpoint in progress, or nil. next is the ID of the next one.
 	open *checkpoint
 	next record.CheckpointID
+	// kept has the last in-flight records that were stored under each number of a file.
+	kept map[int][]InFlight
 	// expired is the value of next at the last call of expire.
 	expired record.CheckpointID
 	// replaying counts the subtasks that have restored in-flight records left.
@@ -72,7 +74,7 @@ func newAttempt(j *Job, counts topology.Partitions) (*attempt, error) {
 	if err := from.forward(j.last, plan, j.now, o.Partitions); err != nil {
 		return nil, err
 	}
-	a := &attempt{job: j, plan: plan, next: 1, waker: task.NewWaker()}
+	a := &attempt{job: j, plan: plan, next: 1, kept: map[int][]InFlight{}, waker: task.NewWaker()}
 	// limit is the capacity of a channel in bytes. With a random schedule it exceeds an empty batch
 	// by 1, 16, 256, 4096 or 65536 bytes, so that backpressure is common.
 	limit := 1 << 20
@@ -112,16 +114,21 @@ func (a *attempt) addSubtask(i int, from *checkpoint, mesh *exchange.Mesh, resto
 		Alignment: a.job.opts.alignment(), ReadAhead: a.job.opts.ReadAhead, Bounded: a.job.bounded, Now: a.job.Now,
 		Stopwatch: a.job.stopwatch, StartingWatermarks: from.starting, Feed: a.job.feed(),
 		State:  func(step int) (task.State, error) { return newState(a, a.plan.Steps[step].Name, i, from), nil },
-		Report: a.report, Tracer: a.job.opts.Tracer,
-		Keep: func(_ context.Context, _ record.CheckpointID, overtaken []task.Overtaken) (record.InFlight, error) {
-			return record.InFlight{}, a.open.keep(a.plan, i, overtaken)
-		},
+		Report: a.report, Tracer: a.job.opts.Tracer, Keep: a.keep,
 	})
 	if err == nil {
 		out.subtask.Begin(record.Identity{})
 		a.subtasks, a.sinks = append(a.subtasks, out.subtask), append(a.sinks, out)
 	}
 	return err
+}
+
+// keep implements task.Options.Keep. report adds the records to each checkpoint that refers to them.
+func (a *attempt) keep(
+	_ context.Context, _ record.CheckpointID, file int, overtaken []task.Overtaken,
+) (_ record.InFlight, err error) {
+	a.kept[file], err = encodeInFlight(a.plan, file, overtaken)
+	return record.InFlight{Subtask: file}, err
 }
 
 // turn lets a subtask do a turn. With a random schedule, its sink or its state is sometimes full
@@ -216,6 +223,10 @@ func (a *attempt) report(_ context.Context, r task.Report) error {
 	}
 	a.open.positions = append(a.open.positions, r.Positions...)
 	a.open.handles = append(a.open.handles, r.States...)
+	for _, file := range r.InFlight {
+		a.open.inFlight = append(a.open.inFlight, a.kept[file.Subtask]...)
+	}
+	a.open.moving = a.open.moving || r.Moving
 	a.open.behind = a.open.behind || r.Behind
 	a.open.asksToSettle = a.open.asksToSettle || r.AsksToSettle
 	a.open.reports++

@@ -42,6 +42,8 @@ type checkpoint struct {
 	// asksToSettle is true if a subtask wants the sources to pause at the next one. Both come from
 	// the task.Report of any subtask.
 	behind, asksToSettle bool
+	// moving is true if an in-flight record goes on by itself; see task.Report.Moving.
+	moving bool
 	// handles are the state handles that the subtasks have reported.
 	handles []record.StateHandle
 }
@@ -57,20 +59,20 @@ func newCheckpoint(plan *topology.Plan, now time.Time) *checkpoint {
 	return &checkpoint{groups: plan.Groups, taken: now, states: map[string][]verb.Entry{}}
 }
 
-// keep stores the records that the barrier has overtaken at a subtask, in one file for each
+// encodeInFlight returns the records that a barrier has overtaken at a subtask, in one file for each
 // channel.
-func (c *checkpoint) keep(plan *topology.Plan, subtask int, overtaken []task.Overtaken) error {
+func encodeInFlight(plan *topology.Plan, subtask int, overtaken []task.Overtaken) (files []InFlight, _ error) {
 	for _, o := range overtaken {
 		file, err := exchange.AppendRecords(nil, 0, o.Records)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		channel := record.Channel{From: o.From, To: o.To, Into: plan.DestinationsOf(o.Targets, o.Records)}
-		c.inFlight = append(c.inFlight, InFlight{
+		files = append(files, InFlight{
 			record.InFlight{Subtask: subtask, Subtasks: plan.Subtasks, Channels: []record.Channel{channel}}, file,
 		})
 	}
-	return nil
+	return files, nil
 }
 
 // replay passes the in-flight records to a task.Replay, which distributes them to the new subtasks.

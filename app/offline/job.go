@@ -324,6 +324,7 @@ func (j *Job) Checkpoint(ctx context.Context) error {
 }
 
 // Commit processes all input and commits all results, including those that operators emit at barriers.
+// Rows stay held if a part of their change waits for further input or for the clock.
 func (j *Job) Commit(ctx context.Context) error {
 	for {
 		passed := j.intermediates.passed
@@ -335,10 +336,10 @@ func (j *Job) Commit(ctx context.Context) error {
 		if err := j.Checkpoint(ctx); err != nil {
 			return err
 		}
-		// Another round is needed if the checkpoint has in-flight records, if the job has committed
-		// records to a topic that it reads itself, or if the watermark of such a topic was waiting
-		// for a checkpoint.
-		if len(j.last.inFlight) == 0 && j.intermediates.passed == passed && !awaited {
+		// Another round is needed if the checkpoint has left work, if the job has committed records to
+		// a topic that it reads itself, or if the watermark of such a topic was waiting for a
+		// checkpoint.
+		if !j.last.moving && !j.last.asksToSettle && j.intermediates.passed == passed && !awaited {
 			return nil
 		}
 	}
@@ -346,6 +347,12 @@ func (j *Job) Commit(ctx context.Context) error {
 
 // HasInFlight reports whether the last checkpoint has in-flight records.
 func (j *Job) HasInFlight() bool { return j.last != nil && len(j.last.inFlight) > 0 }
+
+// HasHeldBlocks reports whether the last checkpoint has rows that did not fit into the memory of
+// their output.
+func (j *Job) HasHeldBlocks() bool {
+	return j.last != nil && slices.ContainsFunc(j.last.inFlight, func(f InFlight) bool { return f.Handle.IsHeldBlock() })
+}
 
 // HoldsErrors reports whether a row has failed, and its error is held back until a checkpoint. A
 // later version of the row may replace it before then.

@@ -85,7 +85,7 @@ func (f *File) check(ctx context.Context, t *test, crash bool, r *Result) error 
 	r.Failures = tr.failures(out)
 	// A sink that writes net changes is a likely reason for missing records, so the first failure
 	// gets a hint.
-	if netted := topology.NettedByDefault(f.pipeline.graph); len(netted) > 0 && len(r.Failures) > 0 {
+	if netted := topology.NettedSinks(f.pipeline.graph); len(netted) > 0 && len(r.Failures) > 0 {
 		r.Failures[0] += "\n  only the last record of each key in a step goes to " + printable(strings.Join(netted, ", "))
 	}
 	// If the job has failed and so has the test, checking the views would only repeat the error.

@@ -16,13 +16,13 @@ import (
 // apply.
 func (t *trial) otherForms() (forms []*trial) {
 	graph := t.pipeline.graph
-	nettable := len(topology.NettedByDefault(topology.WithNettedCopies(graph)))
+	nettable := len(topology.NettedSinks(topology.WithNettedCopies(graph)))
 	if nettable > 0 {
 		detailed := *t
 		detailed.everyUpdate = true
 		forms = append(forms, &detailed)
 	}
-	if nettable > len(topology.NettedByDefault(graph)) {
+	if nettable > len(topology.NettedSinks(graph)) {
 		netted := *t
 		netted.netsCopies = true
 		forms = append(forms, &netted)

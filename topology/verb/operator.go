@@ -53,6 +53,12 @@ type Progress struct {
 	Buffered int64
 	// WaitingForTTL counts the records that wait only because a TTL needs them in the order of time.
 	WaitingForTTL int64
+	// WaitsForTable is true if records wait for a table that is loading.
+	WaitsForTable bool
+	// Raised is the greatest time to which the operator has raised the due time of a record, because a
+	// quiet period had released that time. FirstDue is the earliest time for which a record may wait
+	// in an operator that raises such times. Each is 0 if there is none.
+	Raised, FirstDue int64
 }
 
 // Func processes one record; see step.Func.

@@ -51,13 +51,27 @@ func (f *File) create() (err error) {
 	return os.Remove(f.file.Name())
 }
 
-// Take returns the content of b. It closes the File if all other blocks have been taken already, so
-// no block can be added after that.
+// Take returns the content of b, and releases b.
 func (b *Block) Take() ([]byte, error) {
+	content, err := b.Read()
+	return content, errors.Join(err, b.Release())
+}
+
+// Read returns the content of a block that has not been released.
+func (b *Block) Read() ([]byte, error) {
 	content := make([]byte, b.size)
 	_, err := b.owner.file.ReadAt(content, b.offset)
-	if b.owner.left.Add(-1) == 0 {
-		err = errors.Join(err, b.owner.file.Close())
-	}
 	return content, err
+}
+
+// Retain keeps b readable until one more call of Release.
+func (b *Block) Retain() { b.owner.left.Add(1) }
+
+// Release ends the use of b. It closes the File if all other blocks have been released already, so
+// no block can be added after that.
+func (b *Block) Release() error {
+	if b.owner.left.Add(-1) == 0 {
+		return b.owner.file.Close()
+	}
+	return nil
 }

@@ -110,10 +110,6 @@ type Tombstones struct {
 	Transient, OfErrors bool
 	// AllHeld is true if the job writes every tombstone as a provisional one first.
 	AllHeld bool
-	// Shared is true if several inputs write the topic. The job then cannot delay a tombstone
-	// beyond the next checkpoint barrier, because it could delete a row that another input has
-	// written since.
-	Shared bool
 }
 
 // Deliveries remembers in the checkpoint store which topics a job has begun to deliver. If a

@@ -227,26 +227,18 @@ func (s *Status) explainInputNotice(n Notice, cause notice.Cause, subject string
 func (s *Status) explainSinkNotice(n Notice, cause notice.Cause, subject string) string {
 	switch cause {
 	case notice.UnsettledHeld:
-		return fmt.Sprintf("%s delayed %s to a later checkpoint, because a service or a large join had not yet "+
-			"produced all results of an input record. The input pauses until it has, unless a service is down. "+
-			"Make that service or join faster, or set %s to write intermediate results.",
+		return fmt.Sprintf("%s delayed %s to a later checkpoint, because a service, a large join or the backlog of "+
+			"a TTL had not yet produced all results of an input record. For a service or a join, the input pauses "+
+			"unless a service is down. Make that step faster, or set %s to write intermediate results.",
 			subject, counted(n.Count, "write"), s.emit("every_update"))
 	case notice.UnsettledWritten:
-		return fmt.Sprintf("%s wrote %s that may be intermediate results, because it could not hold them until a "+
-			"slow service or join had finished. Later checkpoints correct them. Keep checkpoints aligned, raise "+
-			"parallelism or state.cache, and let only one query write the topic.", subject, counted(n.Count, "row"))
+		return fmt.Sprintf("%s wrote %s that may be intermediate results, because a service, a large join or the "+
+			"backlog of a TTL kept a change incomplete for 30 seconds, or the rows exceeded their disk space. Later "+
+			"checkpoints correct them. Raise parallelism, or let the job catch up.", subject, counted(n.Count, "row"))
 	case notice.DeletedEarly:
-		return fmt.Sprintf("%s wrote %s before it knew whether the row would return. If it does, a database has "+
-			"deleted it in between. Raise parallelism, and let only one query write the topic.",
-			subject, counted(n.Count, "tombstone"))
-	case notice.SplitByTTL:
-		return fmt.Sprintf("%s committed results while %s of a backlog still waited to be sorted for a TTL. Those "+
-			"may be intermediate results, and are corrected once the backlog is read. A query without a TTL has none.",
-			subject, counted(n.Count, "record"))
-	case notice.SplitByQuiet:
-		return fmt.Sprintf("%s got %s with an event time that the watermark had passed while the input was quiet. "+
-			"It may have written intermediate results for that time. Set %s to get fewer of them.",
-			subject, counted(n.Count, "change"), s.emit("on_checkpoint"))
+		return fmt.Sprintf("%s wrote %s before it knew whether the row would return, because a change stayed "+
+			"incomplete for 30 seconds, or the tombstones exceeded their disk space. If the row returns, a database "+
+			"has deleted it in between. Raise parallelism.", subject, counted(n.Count, "tombstone"))
 	case notice.WrittenInParts:
 		return fmt.Sprintf("%s wrote %s in transactions that did not end at a settled checkpoint, so a query could "+
 			"see a part of a change. Later transactions complete it. If a checkpoint was too large, shorten "+

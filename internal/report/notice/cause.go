@@ -108,22 +108,14 @@ const (
 	TableBehind
 	// DeletionForgotten counts the deleted rows that a lookup has forgotten early, at one of its limits.
 	DeletionForgotten
-	// A sink with net changes holds its rows until a settled checkpoint. One unsettled checkpoint
-	// is normal. UnsettledHeld counts the held rows if the sink also had to hold rows at the
-	// previous checkpoint, or if the coordinator had asked for a settled one. UnsettledWritten
-	// counts the rows that could not be held, and may be intermediate results.
+	// A sink holds its rows while a change is incomplete. One such checkpoint is normal. UnsettledHeld
+	// counts the held rows if the sink also had to hold rows at the previous checkpoint, or if the
+	// coordinator had asked for a settled one. UnsettledWritten counts the rows that could wait no
+	// longer, and may be intermediate results.
 	UnsettledHeld
 	UnsettledWritten
 	// DeletedEarly counts the tombstones that could not wait for a settled checkpoint.
 	DeletedEarly
-	// SplitByTTL counts, at each checkpoint, the records of a backlog that still wait to be sorted
-	// for a TTL, upstream of a sink that waits for settled checkpoints. The sink may then write
-	// intermediate results.
-	SplitByTTL
-	// SplitByQuiet counts the changes whose event time the watermark had passed while the input was
-	// quiet. A table that is sorted by time could not merge them with the other changes of that
-	// time.
-	SplitByQuiet
 	// WrittenInParts counts the records that a database table has got in a transaction which did not
 	// end at a settled checkpoint.
 	WrittenInParts
@@ -163,7 +155,7 @@ var names = [causes]string{
 	DelayedJoined: "delayed_joined", ClockSkew: "clock_skew", HistoryMixed: "history_mixed",
 	UnsettledHeld: "unsettled_held", UnsettledWritten: "unsettled_written",
 	DeletedEarly: "deleted_early", ErrorReplaced: "error_replaced", NullDropped: "null_dropped",
-	SplitByTTL: "split_by_ttl", SplitByQuiet: "split_by_quiet", StarUnmatched: "star_unmatched",
+	StarUnmatched: "star_unmatched",
 }
 
 // String returns the published name.

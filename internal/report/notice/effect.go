@@ -26,9 +26,7 @@ var effects = [causes]Effect{
 	// A compacted topic has tombstones whose rows are gone.
 	DeleteUnknown: Intended,
 
-	WrittenInParts: Passing,
-
-	UnsettledHeld: Passing, UnsettledWritten: Passing, SplitByTTL: Passing, SplitByQuiet: Passing, ErrorReplaced: Passing,
+	UnsettledHeld: Passing, UnsettledWritten: Passing, WrittenInParts: Passing, ErrorReplaced: Passing,
 
 	Disorder: Suspect, FastClock: Suspect, Idleness: Suspect, Added: Suspect, Restored: Suspect,
 	TableBehind: Suspect, DeletionForgotten: Suspect,

@@ -159,24 +159,3 @@ func TestResultsAppearUnderConstantOverload(t *testing.T) {
 		t.Error("results were held without a notice")
 	}
 }
-
-func TestRowsBeyondTheLimitAreWrittenWithANotice(t *testing.T) {
-	const rows = manyOrders
-	j := start(t, offline.Options{SettleTimeout: never, Graph: compile(t, byForeignKey+`
-CREATE TABLE notes (id INT PRIMARY KEY, note STRING) WITH (UPSERTS, 'topic' = 'notes', 'weir.emit' = 'on_checkpoint');
-INSERT INTO notes SELECT id, note FROM priced;`)})
-	j.sendOrders(rows)
-	j.commit()
-
-	j.interrupt(1)
-	for len(j.Output("notes")) == 0 {
-		must(t, j.Checkpoint(t.Context()))
-	}
-	if n := len(j.Output("notes")); n == rows || j.notices(notice.UnsettledWritten) != int64(n) {
-		t.Errorf("%d rows are written, and the notice counts %d", n, j.notices(notice.UnsettledWritten))
-	}
-	j.commit()
-	if n := len(j.Output("notes")); n != rows {
-		t.Errorf("%d rows are written, want %d", n, rows)
-	}
-}

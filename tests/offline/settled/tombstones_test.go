@@ -144,22 +144,6 @@ func TestAUnionAndAnotherKeyKeepEveryUpdate(t *testing.T) {
 	}
 }
 
-func TestTombstonesBeyondTheLimitAreWrittenWithANotice(t *testing.T) {
-	const rows = 400
-	j := start(t, offline.Options{Graph: compile(t, `
-CREATE TABLE notes (note STRING PRIMARY KEY, id INT) WITH (UPSERTS, 'topic' = 'notes');
-INSERT INTO notes SELECT note, id FROM rates`)})
-	for id := range rows {
-		j.send("rates", id, fmt.Sprintf(`"note":"%d%s"`, id, strings.Repeat("x", 30_000)))
-		j.send("rates", id, "")
-	}
-
-	j.commit()
-	if n, all := j.notices(notice.DeletedEarly), len(j.Output("notes")); n == 0 || n == rows || all != 2*rows {
-		t.Errorf("%d of %d records are early tombstones", n, all)
-	}
-}
-
 // toDatabase are the replacements that make totals a table in PostgreSQL.
 var toDatabase = []string{
 	"UPSERTS, 'topic' = 'totals'",

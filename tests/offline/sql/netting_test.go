@@ -29,6 +29,9 @@ func nettingOf(t *testing.T, o offline.Options) string {
 			words = append(words, string(s.Role))
 		}
 	}
+	if slices.ContainsFunc(job.Plan().Outputs, func(o topology.Output) bool { return o.NetsAtOutput }) {
+		words = append(words, "output")
+	}
 	for _, e := range topology.TransientRows(o.Graph) {
 		words = append(words, e.Kind)
 	}
@@ -97,7 +100,7 @@ func TestWhichSinksGetNetChanges(t *testing.T) {
 		"at_least_once":    {"job: j", "job: j, checkpoint: {guarantee: at_least_once}"},
 		"appends":          {", table: true", ""},
 		"shared_topic":     {"sinks: {", "sinks: {p: {from: s, topic: o}, "},
-		"topic_from":       {"topic: o", `topic_from: '"o"', topics: [o]`},
+		"output":           {"topic: o", `topic_from: '"o"', topics: [o]`},
 		"postgres":         {"topic: o", "topic: o, postgres: {url: 'postgres://localhost/db', table: sums, key: [k]}"},
 		"read_back":        {"sources: {", "sources: {r: {topic: o}, ", "sinks: {", "sinks: {p: {from: r, topic: p}, "},
 	} {
@@ -230,39 +233,37 @@ func TestWhichSinksBeginToNet(t *testing.T) {
 }
 
 // The backlog spans many TTLs. The legs of each record add up to 1.
-func TestAFalseTotalBehindTTLsIsReported(t *testing.T) {
+func TestNoTotalBehindTTLsIsFalse(t *testing.T) {
 	const total = `(SELECT 0 AS a, SUM(b) AS b, SUM(c) AS c FROM (SELECT k, COUNT(*) AS b, SUM(c) AS c FROM
 		(SELECT a AS k, c + 1 AS c FROM s UNION ALL SELECT b, -c FROM s) GROUP BY k))`
-	untrue := 0
+	held := int64(0)
 	for seed := range uint64(6) {
 		r := startTruthRun(t, rand.New(rand.NewPCG(seed, 4)), "1 h", "a", truthQuery{text: total})
-		exceptions := topology.NetExceptions(r.Options().Graph, true)
-		if !slices.ContainsFunc(exceptions, func(e topology.Exception) bool { return e.Kind == "ttl" }) {
-			t.Fatalf("the plan has only %v", exceptions)
-		}
 		for i := range 100 {
 			r.SetClock(r.Now().Add(10 * time.Minute))
 			r.send(r.logs[i%len(r.logs)], triple{r.random.IntN(9), r.random.IntN(9), 1 + i}, false)
 		}
 
 		for range 40 {
-			noticed, written := noticesOf(r.Job, notice.SplitByTTL), len(r.Output("o"))
 			must(t, r.Step(t.Context(), r.random.IntN(4)))
 			must(t, r.Checkpoint(t.Context()))
-			for _, result := range r.Output("o")[written:] {
-				var row struct{ B, C int }
-				must(t, json.Unmarshal(result.Value, &row))
-				if row.B == 2*row.C {
-					continue
-				}
-				untrue++
-				if noticesOf(r.Job, notice.SplitByTTL) == noticed {
-					t.Errorf("seed %d commits %s without a notice", seed, result.Value)
-				}
+			held += noticesOf(r.Job, notice.UnsettledHeld)
+			disturb(t, r.Job, r.random)
+		}
+		r.commit()
+
+		var row struct{ B, C int }
+		for _, result := range r.Output("o") {
+			must(t, json.Unmarshal(result.Value, &row))
+			if row.B != 2*row.C {
+				t.Errorf("seed %d commits %s", seed, result.Value)
 			}
 		}
+		if row.C != 100 {
+			t.Errorf("seed %d ends with %d of 100 records", seed, row.C)
+		}
 	}
-	if untrue == 0 {
+	if held == 0 {
 		t.Error("no backlog has split a change")
 	}
 }

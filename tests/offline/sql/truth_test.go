@@ -40,8 +40,9 @@ type truthRun struct {
 	sendsBadRows bool
 	// soundTopic, unless it is empty, gets no such versions.
 	soundTopic string
-	// isSplit is true if the job has had the notice split_by_quiet.
-	isSplit bool
+	// repeatsTimes, unless it is nil, has the last timestamp of each partition. A record then often has
+	// that time again, although a quiet period has released it.
+	repeatsTimes map[*truthLog]int64
 }
 
 func startTruthRun(t *testing.T, random *rand.Rand, ttl, key string, query truthQuery) *truthRun {
@@ -100,6 +101,12 @@ func (r *truthRun) sendCorrected(to *truthLog, row triple) {
 func (r *truthRun) send(to *truthLog, row triple, deletes bool) {
 	r.SetClock(r.Now().Add(time.Millisecond))
 	sent := record.Record{Partition: to.partition, Timestamp: r.Now().UnixMilli()}
+	if r.repeatsTimes != nil {
+		if last, found := r.repeatsTimes[to]; found && r.random.IntN(3) > 0 {
+			sent.Timestamp = last
+		}
+		r.repeatsTimes[to] = sent.Timestamp
+	}
 	sent.Key, sent.Value = to.add(row, deletes)
 
 	r.t.Logf("%s/%d gets %s=%s", to.topic, to.partition, sent.Key, sent.Value)
@@ -127,12 +134,7 @@ func (r *truthRun) disturb() {
 		r.Trigger()
 	}
 	must(r.t, r.Step(r.t.Context(), r.random.IntN(12)))
-	r.noteSplits() // a restart resets the counts
 	disturb(r.t, r.Job, r.random)
-}
-
-func (r *truthRun) noteSplits() {
-	r.isSplit = r.isSplit || noticesOf(r.Job, notice.SplitByQuiet) > 0
 }
 
 func noticesOf(job *offline.Job, cause notice.Cause) (count int64) {
@@ -161,6 +163,14 @@ func (r *truthRun) results() (all []map[string][]string) {
 
 func (r *truthRun) commit() {
 	must(r.t, r.Commit(r.t.Context()))
+	for i := 0; r.repeatsTimes != nil && i < 8; i++ { // the parts of a change leave their steps at different times
+		r.Wait(2 * time.Second)
+		must(r.t, r.Settle(r.t.Context()))
+		if r.random.IntN(2) == 0 {
+			must(r.t, r.Checkpoint(r.t.Context()))
+			disturb(r.t, r.Job, r.random)
+		}
+	}
 	for range 12 { // each step that sorts measures its own quiet period
 		r.Wait(10 * time.Second)
 		must(r.t, r.Settle(r.t.Context()))
@@ -223,53 +233,47 @@ func TestEveryCommittedRecordWasTrue(t *testing.T) {
 	})
 }
 
-// The times ascend, so a prefix in the order of time is also one of each partition.
-//
-// A tombstone only repeats the time of its partition, so a quiet period can split its change. The first
-// seeds have no such row. For any other, the plan must name the sink, and the job must give a notice.
+// The times ascend, so a prefix in the order of time is also one of each partition. A tombstone only
+// repeats the time of its partition, which a quiet period may have released.
 func TestEveryCommittedRecordWasTrueInTheOrderOfTime(t *testing.T) {
-	const wholeSeeds, splitQuery, firstRun = 30, 79, 138
-	for seed := range testrun.Seeds(t, wholeSeeds) {
+	for seed := range testrun.Seeds(t, 30) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 4))
-			if untrue := reportedSplits(t, random, randomTruthQuery(random, 1+random.IntN(3))); seed < wholeSeeds {
-				wantOnlyTrueRecords(t, untrue)
+			r := startSortedTruthRun(t, random, randomTruthQuery(random, 1+random.IntN(3)))
+			for range truthRounds {
+				wantOnlyTrueRecords(t, r.round(0))
 			}
 		})
 	}
-
-	// Few queries can split a change, and this one does so in about one run of 200. A change of the
-	// planner alters the schedules, so the search goes on if firstRun no longer does.
-	random := rand.New(rand.NewPCG(splitQuery, 4))
-	query := randomTruthQuery(random, 1+random.IntN(3))
-	for run := uint64(firstRun); run < firstRun+2000; run++ {
-		if reportedSplits(t, rand.New(rand.NewPCG(run, 5)), query) != nil {
-			t.Logf("run %d splits a change", run)
-			return
-		}
-	}
-	t.Errorf("query %d no longer splits a change", splitQuery)
 }
 
-// reportedSplits runs a query in the order of time, and returns the records that were never true.
-func reportedSplits(t *testing.T, random *rand.Rand, query truthQuery) (untrue []string) {
+// Each query has two paths for one record, which pass different steps that sort. Those steps raise
+// the due times, which must not change the order of two changes of a row either.
+func TestEveryCommittedRecordWasTrueAfterAQuietPeriod(t *testing.T) {
+	s, table := truthInput("s"), truthInput("t")
+	sums := groupStep.over(table, s)
+	queries := []truthQuery{
+		groupStep.over(unionStep.over(sums, table), s), groupStep.over(enrichStep.over(table, sums), s),
+		groupStep.over(enrichStep.over(s, groupStep.over(s, s)), s), enrichStep.over(table, groupStep.over(sums, s)),
+	}
+
+	eachSeed(t, 40, func(t *testing.T, random *rand.Rand) {
+		r := startSortedTruthRun(t, random, queries[random.IntN(len(queries))])
+		r.repeatsTimes = map[*truthLog]int64{}
+		for range truthRounds {
+			wantOnlyTrueRecords(t, r.round(0))
+		}
+	})
+}
+
+// startSortedTruthRun runs a query in the order of time.
+func startSortedTruthRun(t *testing.T, random *rand.Rand, query truthQuery) *truthRun {
 	const timed = "c BIGINT, ts TIMESTAMP_LTZ(3) METADATA FROM 'timestamp', WATERMARK FOR ts AS ts) WITH"
-	script := "SET 'weir.order' = 'time';" + strings.ReplaceAll(truthScript, "c BIGINT) WITH", timed)
+	script := "SET 'weir.order' = 'time'; SET 'table.exec.source.idle-timeout' = '10 s';" +
+		strings.ReplaceAll(truthScript, "c BIGINT) WITH", timed)
 
 	t.Log(query.text)
-	r := startTruthScript(t, random, fmt.Sprintf(script, "0", "a", query.text), "a", query)
-	isNamed := slices.ContainsFunc(topology.TransientRows(r.Options().Graph), func(e topology.Exception) bool {
-		return e.Kind == "quiet_period" && e.Path == "sinks.o"
-	})
-
-	for range truthRounds {
-		untrue = append(untrue, r.round(0)...)
-		r.noteSplits()
-		if !isNamed || !r.isSplit {
-			wantOnlyTrueRecords(t, untrue)
-		}
-	}
-	return untrue
+	return startTruthScript(t, random, fmt.Sprintf(script, "0", "a", query.text), "a", query)
 }
 
 // The keys of different days are disjoint, so their expiry does not change the result.

@@ -77,8 +77,6 @@ var noticePages = map[notice.Cause]string{
 	notice.UnsettledHeld:     "checkpoints.md#settled-checkpoints",
 	notice.UnsettledWritten:  "checkpoints.md#settled-checkpoints",
 	notice.DeletedEarly:      "../connectors/jdbc.md#deletes",
-	notice.SplitByTTL:        "exceptions.md#rows-that-show-a-part-of-a-change",
-	notice.SplitByQuiet:      "exceptions.md#rows-that-show-a-part-of-a-change",
 	notice.WrittenInParts:    "postgres.md#whole-checkpoints",
 	notice.ErrorReplaced:     "../sql/errors.md#rows-that-change",
 	notice.NullDropped:       "sql.md#settings",

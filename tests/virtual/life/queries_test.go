@@ -51,6 +51,14 @@ var queries = map[string]*query{
 			"WHERE amount < @limit GROUP BY shop",
 		expect: sumWithTTL,
 	},
+	// Each order has two parts, which pass a TTL under different keys.
+	"parted": {
+		sql: "WITH parts AS (SELECT id, shop, 3 * amount AS x, 1 AS n FROM orders WHERE amount < @limit " +
+			"UNION ALL SELECT -1 - id, shop, -2 * amount, 0 FROM orders WHERE amount < @limit), " +
+			"sums AS (SELECT /*+ STATE_TTL('parts' = '1d') */ shop, SUM(x) AS x, SUM(n) AS n FROM parts GROUP BY id, shop) " +
+			"SELECT /*+ STATE_TTL('sums' = '1d') */ shop, SUM(x), SUM(n) FROM sums GROUP BY shop",
+		expect: sumBy(change.shop),
+	},
 	"windows": {
 		sql: "SELECT country, window_start, SUM(amount), COUNT(*) FROM TUMBLE(orders, ts, INTERVAL '5' SECOND) " +
 			"WHERE amount < @limit GROUP BY country, window_start, window_end",

@@ -47,7 +47,7 @@ func TestInputMustBeProcessed(t *testing.T) {
 }
 
 func TestWhatTheJobCorrectsByItselfIsNoFinding(t *testing.T) {
-	for _, cause := range []string{"split_by_ttl", "split_by_quiet", "unsettled_written", "error_replaced"} {
+	for _, cause := range []string{"unsettled_held", "unsettled_written", "error_replaced"} {
 		inBubble(t, cause, func(j *fakeJob) {
 			j.run(time.Second, commits, counts(cause, 99))
 			j.expect(jobstatus.VerdictHealthy, "")

@@ -18,11 +18,12 @@ import (
 
 // An unaligned barrier overtakes the records that wait in channels and operators. These in-flight
 // records belong to the checkpoint. This file writes them to the checkpoint store, one file for
-// each subtask, and reads them back at a restore.
+// each subtask and one for each block of held rows, and reads them back at a restore.
 
-// keepInFlight stores the in-flight records of a subtask for checkpoint n.
+// keepInFlight stores the in-flight records of a subtask for checkpoint n. It implements
+// task.Options.Keep.
 func (dep *Deployment) keepInFlight(
-	ctx context.Context, subtask int, n record.CheckpointID, overtaken []task.Overtaken,
+	ctx context.Context, n record.CheckpointID, subtask int, overtaken []task.Overtaken,
 ) (record.InFlight, error) {
 	h, file, err := dep.encodeInFlight(subtask, overtaken)
 	if err != nil {

@@ -508,12 +508,16 @@ func (b *Blueprint) NoteClocks(positions []record.Position) {
 // NoteInFlight tells a stored blueprint about files with in-flight records of its checkpoint.
 func (b *Blueprint) NoteInFlight(files ...record.InFlight) {
 	for _, file := range files {
-		b.InFlight = true
 		for _, channel := range file.Channels {
+			b.InFlight = b.InFlight || slices.ContainsFunc(channel.Into, isNoTopic)
 			b.InFlightTo = dag.Union(b.InFlightTo, channel.Into)
 		}
 	}
 }
+
+// isNoTopic reports whether in-flight records with the given destination have yet to pass a step.
+// The others, such as the rows that an output holds, concern no operator.
+func isNoTopic(destination string) bool { return !strings.HasPrefix(destination, "topic ") }
 
 // HadEventTime reports whether a source of a stored blueprint had event time. known is false unless
 // NoteClocks has given b a position of that source.

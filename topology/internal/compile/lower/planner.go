@@ -58,7 +58,7 @@ func NewPlan(
 	plan.SetLayout(func() {
 		p := planner{
 			graph: graph, partitions: partitions, written: maps.Clone(written), layout: l, full: full, plan: plan,
-			streams: map[string]*stream{}, edges: map[edgeKey]*stream{},
+			streams: map[string]*stream{}, edges: map[edgeKey]*stream{}, endings: map[int][]ending{},
 		}
 		p.layOut()
 	})
@@ -85,6 +85,7 @@ func (p *planner) layOut() {
 	for i := range p.graph.Sinks {
 		p.sink(&p.graph.Sinks[i])
 	}
+	p.joinEndings()
 	p.applyPace()
 	p.paceSteps()
 	p.watermarkEdge()
@@ -175,6 +176,8 @@ type planner struct {
 	// rejects has the steps that may reject records, with their policies. append adds an entry, so
 	// the last one is that of the newest step.
 	rejects []rejecting
+	// endings has, by output, the streams that joinEndings will connect.
+	endings map[int][]ending
 	// refusals are the streams that reach an output, whose topic may refuse a record.
 	refusals []refusing
 	// copies tells which streams carry the deletions of unknown keys; see copies.go.

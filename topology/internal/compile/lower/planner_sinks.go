@@ -62,15 +62,6 @@ func (p *planner) write(name string, k *dag.SinkNode, in *dag.SinkInput, s *stre
 	p.endAt(k.Name, k.Topic, p.encode(name, k, *in, s))
 }
 
-// endAt gives encoded records to the output of a topic, and returns the index of that output. The
-// records must be in the subtasks that write their partitions already.
-func (p *planner) endAt(sink, topic string, s *stream) int {
-	output := p.output(sink, topic, false) // false: no dead-letter topic
-	p.connect(s, physical.Target{Kind: physical.ToOutput, Index: output})
-	p.refusable(sink, output, s) // notes which on_error applies if the topic refuses a record
-	return output
-}
-
 // encode adds the steps that give keys and values the form of the topic. As far as the sink asks
 // for it, they drop fields (Omission), write CSV, convert the format, and omit the key. Each must
 // be a step.Each, a function of one record, because sink_sorted.go combines them into one step.

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/topology/internal/compile/dag"
-	"github.com/weirstream/weir/topology/internal/compile/netting"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 	"github.com/weirstream/weir/topology/internal/runtime/ordering"
 	"github.com/weirstream/weir/topology/internal/runtime/pace"
@@ -25,7 +24,6 @@ import (
 func (p *planner) paceSteps() {
 	steps := p.plan.Steps
 	after := readers{plan: p.plan, of: make([]demand, len(steps))}
-	merged := netting.MergedByTime(p.graph)
 
 	for i := range slices.Backward(steps) { // readers come later in the plan, so they are visited first
 		st := &steps[i]
@@ -35,10 +33,6 @@ func (p *planner) paceSteps() {
 			continue
 		}
 
-		// Merges marks an operator that sorts by time in order to merge the two halves of an update
-		// into one change. That works only while all changes from one record have the same due
-		// time.
-		paced.Merges = st.Owner.Kind == dag.OperatorOwner && merged[st.Owner.Name]
 		st.New = dag.Configure(st.New, func(s *dag.StepSetup) { s.Pace = paced })
 		// The front tells how far Kafka has been read, and travels with the watermark; see
 		// record.Front. A step needs it to sort a backlog. If no record can be late for a step or

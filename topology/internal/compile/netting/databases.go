@@ -13,7 +13,7 @@ import (
 // DeliversWhole reports whether a topic feeds a database table whose transactions end at settled
 // checkpoints. The table must get upserts, and no writer of the topic may ask for every update.
 func DeliversWhole(g *dag.Graph, topic string) bool {
-	writers := writersOf(g, topic)
+	writers := WritersOf(g, topic)
 	upserts := func(k *dag.SinkNode) bool { return dag.WritesDatabase(k) && dag.TargetOf(k).Keyed }
 	asksForAll := func(k *dag.SinkNode) bool { return k.Encoding.EveryUpdate }
 	// A checkpoint does not record where it ends in a topic to which a sink appends.

@@ -45,7 +45,7 @@ type flow struct {
 	// transient is true if a record can reflect a part of an input record, or lack an earlier one.
 	transient bool
 	// merged is true if only a table that sorts by event time keeps the records from being transient.
-	// That can fail after a quiet period, so MergedByTime lists such streams.
+	// That can fail after a quiet period; see Sinks.Merged.
 	merged bool
 	// copied is true if the stream is a mere copy of source tables: each row stems from one row of
 	// such a table, and no two rows stem from the same one. Filters and maps keep that property.

@@ -69,8 +69,7 @@ type Obstacle string
 //   - EveryUpdate is a sink whose options ask for every update.
 //   - AtLeastOnce is a job with that guarantee, in which no result may wait for a checkpoint.
 //   - Appends is a sink whose records do not replace each other.
-//   - SharedTopic is a topic that several streams write.
-//   - TopicFrom is a sink that computes its topic.
+//   - SharedTopic is a topic that is also written by a sink with another obstacle.
 //   - Database is a sink that feeds a database, where a constraint may need the order of the
 //     updates. The writer of the table nets them if it has none; see databases.go.
 //   - ReadBack is a topic that a source of the same job reads.
@@ -79,15 +78,22 @@ const (
 	AtLeastOnce Obstacle = "at_least_once"
 	Appends     Obstacle = "appends"
 	SharedTopic Obstacle = "shared_topic"
-	TopicFrom   Obstacle = "topic_from"
 	Database    Obstacle = "database"
 	ReadBack    Obstacle = "read_back"
 )
 
 // Sinks has the decisions for the sinks without emit: on_checkpoint that can get transient rows.
 type Sinks struct {
-	// ByDefault has the names of those that write net changes.
+	// ByDefault has the names of those that get a step which nets their changes.
 	ByDefault map[string]bool
+	// AtOutput has those that share a topic, or choose one for each row. Such a step would change the
+	// order between the writers of a topic, or drop the tombstone for the former topic of a row. So
+	// the output of each topic gets every update, and nets the records of all its writers.
+	AtOutput map[string]bool
+	// Merged has those whose input avoids transient rows only by sorting. The two halves of an update
+	// have the same due time, so a table that sorts can merge them into one change. That fails for a
+	// record whose time a quiet period has released, and the row in between must then be hidden.
+	Merged map[string]bool
 	// WithGaps has those whose rows are all correct, but can vanish for a moment. They need only hold
 	// their tombstones.
 	WithGaps map[string]bool
@@ -95,14 +101,17 @@ type Sinks struct {
 	Obstacles map[string]Obstacle
 }
 
-// Nets reports whether k writes net changes.
+// Nets reports whether a step of k nets its changes.
 func (s Sinks) Nets(k *dag.SinkNode) bool { return k.Encoding.NetChanges || s.ByDefault[k.Name] }
+
+// WritesNet reports whether k writes net changes, by a step or through its output.
+func (s Sinks) WritesNet(k *dag.SinkNode) bool { return s.Nets(k) || s.AtOutput[k.Name] }
 
 // Topics returns the TopicLabel of each sink that writes net changes.
 func Topics(g *dag.Graph) (topics []string) {
 	s := Decide(g)
 	for i := range g.Sinks {
-		if k := &g.Sinks[i]; s.Nets(k) {
+		if k := &g.Sinks[i]; s.WritesNet(k) {
 			topics = dag.AppendNew(topics, k.TopicLabel())
 		}
 	}
@@ -112,15 +121,23 @@ func Topics(g *dag.Graph) (topics []string) {
 // Decide finds the sinks that can get transient rows or gaps, and chooses how each hides them. g
 // must be complete.
 func Decide(g *dag.Graph) Sinks {
-	s := Sinks{ByDefault: map[string]bool{}, WithGaps: map[string]bool{}, Obstacles: map[string]Obstacle{}}
+	s := Sinks{
+		ByDefault: map[string]bool{}, AtOutput: map[string]bool{}, Merged: map[string]bool{},
+		WithGaps: map[string]bool{}, Obstacles: map[string]Obstacle{},
+	}
 	flows := flowsOf(g)
 	// A flow (flow.go) has rows set if each record replaces the previous one of its key. Only then can
 	// the last record of a key stand for the earlier ones.
 	hasTransientRows := func(stream string) bool { return flows[stream].rows && flows[stream].transient }
 	hasGaps := func(stream string) bool { return flows[stream].gaps }
+	isMerged := func(stream string) bool { return flows[stream].rows && flows[stream].merged }
 
 	for i := range g.Sinks {
 		k := &g.Sinks[i]
+		if slices.ContainsFunc(k.From, isMerged) {
+			obstacle := obstacleFor(g, k)
+			s.Merged[k.Name] = obstacle == "" || obstacle == Database
+		}
 		isTransient := slices.ContainsFunc(k.From, hasTransientRows)
 		// There is nothing to decide if the user has asked for net changes, or if the sink gets
 		// neither transient rows nor gaps.
@@ -128,9 +145,11 @@ func Decide(g *dag.Graph) Sinks {
 			continue
 		}
 
-		switch obstacle := obstacleOf(g, k); {
+		switch obstacle := obstacleFor(g, k); {
 		case obstacle != "":
 			s.Obstacles[k.Name] = obstacle
+		case isTransient && (k.Route != nil || g.HasOtherWriters(k)):
+			s.AtOutput[k.Name] = true
 		case isTransient:
 			s.ByDefault[k.Name] = true
 		default:
@@ -138,6 +157,19 @@ func Decide(g *dag.Graph) Sinks {
 		}
 	}
 	return s
+}
+
+// obstacleFor returns the obstacle of k, or SharedTopic if another writer of its topics has one.
+func obstacleFor(g *dag.Graph, k *dag.SinkNode) Obstacle {
+	if own := obstacleOf(g, k); own != "" {
+		return own
+	}
+	for i := range g.Sinks {
+		if other := &g.Sinks[i]; other.Name != k.Name && k.SharesTopic(other) && obstacleOf(g, other) != "" {
+			return SharedTopic
+		}
+	}
+	return ""
 }
 
 // obstacleOf returns the reason why k must write every update, or "" if net changes can do no harm.
@@ -150,16 +182,17 @@ func obstacleOf(g *dag.Graph, k *dag.SinkNode) Obstacle {
 		return Appends
 	case g.EveryUpdate:
 		return AtLeastOnce
-	case g.HasOtherWriters(k):
-		return SharedTopic
-	case k.Route != nil:
-		return TopicFrom
 	case dag.WritesDatabase(k):
 		return Database
-	case slices.ContainsFunc(g.Sources, func(s dag.SourceNode) bool { return s.Reads(k.Topic) }):
+	case isReadBack(g, k):
 		return ReadBack
 	}
 	return ""
+}
+
+func isReadBack(g *dag.Graph, k *dag.SinkNode) bool {
+	reads := func(s dag.SourceNode) bool { return slices.ContainsFunc(k.NamedTopics(), s.Reads) }
+	return slices.ContainsFunc(g.Sources, reads)
 }
 
 // IsBehindTTL reports whether the records for k pass an operator whose results depend on a TTL.
@@ -178,15 +211,4 @@ func downstream(g *dag.Graph, test func(*dag.OperatorNode) bool) map[string]bool
 		found[o.Name] = test(o) || slices.ContainsFunc(o.Inputs(), func(input string) bool { return found[input] })
 	}
 	return found
-}
-
-// MergedByTime returns the streams that avoid transient rows only by sorting. The two halves of an
-// update have the same due time, so a table that sorts by time can merge them into one change. That
-// fails for a record that arrives after a quiet period has moved the watermark past its time.
-func MergedByTime(g *dag.Graph) map[string]bool {
-	merged := map[string]bool{}
-	for name, f := range flowsOf(g) {
-		merged[name] = f.merged && f.rows
-	}
-	return merged
 }

@@ -24,8 +24,9 @@ import (
 // With at_least_once (Graph.EveryUpdate), at most those of failing rows wait. A crash loses the
 // held tombstones, and the replay may not have the transient rows that they were to delete.
 func (s Sinks) HoldOf(g *dag.Graph, topic string) deletion.Hold {
-	writers := writersOf(g, topic)
+	writers := WritersOf(g, topic)
 	anyWriter := func(test func(*dag.SinkNode) bool) bool { return slices.ContainsFunc(writers, test) }
+	hasGaps := anyWriter(func(k *dag.SinkNode) bool { return s.WithGaps[k.Name] })
 
 	switch {
 	// A sink that appends has no row that could return.
@@ -33,15 +34,14 @@ func (s Sinks) HoldOf(g *dag.Graph, topic string) deletion.Hold {
 		return deletion.HoldNone
 	// All writers of the topic promise the same records for the same input (repeatsEachRecord). A held
 	// tombstone would break that, because it is dropped or not depending on when a checkpoint comes.
-	// For a sink in WithGaps, hiding the gaps takes precedence. Such a sink is the only writer of its
-	// topic, so it is enough to test the first.
-	case !s.WithGaps[writers[0].Name] && !anyWriter(func(k *dag.SinkNode) bool { return !repeatsEachRecord(g, k) }):
+	// For a sink in WithGaps, hiding the gaps takes precedence.
+	case !hasGaps && !anyWriter(func(k *dag.SinkNode) bool { return !repeatsEachRecord(g, k) }):
 		return deletion.HoldNone
 	// The job runs with at_least_once, or a sink asks for every update.
 	case g.EveryUpdate, anyWriter(func(k *dag.SinkNode) bool { return k.Encoding.EveryUpdate }):
 		return deletion.HoldFailed
 	// A row can vanish for a moment without any error, and no net changes hide that.
-	case s.WithGaps[writers[0].Name], FeedsDatabase(g, topic) && anyWriter(s.hasObstacle):
+	case hasGaps, FeedsDatabase(g, topic) && anyWriter(s.hasObstacle):
 		return deletion.HoldAll
 	}
 	return deletion.HoldFailed
@@ -67,24 +67,22 @@ func (s Sinks) hasObstacle(k *dag.SinkNode) bool { return s.Obstacles[k.Name] !=
 
 // FeedsDatabase reports whether a sink copies a topic to a database.
 func FeedsDatabase(g *dag.Graph, topic string) bool {
-	return slices.ContainsFunc(writersOf(g, topic), dag.WritesDatabase)
+	return slices.ContainsFunc(WritersOf(g, topic), dag.WritesDatabase)
 }
 
 // TombstonesOf describes the tombstones in a topic for which FeedsDatabase is true. It tells
-// whether they can stem from transient rows or from failing rows, whether all are held, and whether
-// the topic has several writers.
+// whether they can stem from transient rows or from failing rows, and whether all are held.
 func (s Sinks) TombstonesOf(g *dag.Graph, topic string) destination.Tombstones {
 	fallible := downstream(g, canFailOnRows)
 	getsFailingRows := func(k *dag.SinkNode) bool {
-		return !s.Nets(k) && slices.ContainsFunc(k.From, func(input string) bool { return fallible[input] })
+		return !s.WritesNet(k) && slices.ContainsFunc(k.From, func(input string) bool { return fallible[input] })
 	}
 
-	writers := writersOf(g, topic)
+	writers := WritersOf(g, topic)
 	return destination.Tombstones{
 		Transient: slices.ContainsFunc(writers, s.hasObstacle),
 		OfErrors:  slices.ContainsFunc(writers, getsFailingRows),
 		AllHeld:   s.HoldOf(g, topic) == deletion.HoldAll,
-		Shared:    slices.ContainsFunc(writers, g.HasOtherWriters),
 	}
 }
 
@@ -95,7 +93,8 @@ func canFailOnRows(o *dag.OperatorNode) bool {
 	return (o.In.Table || o.Sides != nil) && o.Out.Table && slices.ContainsFunc(o.Expressions, canFail)
 }
 
-func writersOf(g *dag.Graph, topic string) (writers []*dag.SinkNode) {
+// WritersOf returns the sinks that may write a topic.
+func WritersOf(g *dag.Graph, topic string) (writers []*dag.SinkNode) {
 	for i := range g.Sinks {
 		if k := &g.Sinks[i]; k.Writes(topic) {
 			writers = append(writers, k)

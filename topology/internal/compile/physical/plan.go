@@ -309,6 +309,12 @@ type Output struct {
 	// Netted is true if all sinks of the topic write only the last change of a key in each
 	// checkpoint.
 	Netted bool
+	// NetsAtOutput is true for a netted output that gets every update, and must itself find the last
+	// one of each key.
+	NetsAtOutput bool
+	// MergedByTime is true if the output gets every update of a table that avoids transient rows by
+	// merging the changes of each due time. It is false if Netted is true.
+	MergedByTime bool
 	// Rows is true if a sink's record replaces the row of its key. Mergeable is true if a step that
 	// may merge changes leads here.
 	Rows, Mergeable bool
@@ -327,6 +333,13 @@ type Output struct {
 // AwaitsSettled reports whether all rows or all tombstones of o wait for a settled barrier. A
 // checkpoint barrier is settled once all results of the records before it have arrived.
 func (o *Output) AwaitsSettled() bool { return o.Netted || o.Tombstones == deletion.HoldAll }
+
+// HoldsRows reports whether each row for o may have to wait for a barrier. The rows of a database
+// wait in its topic instead, unless the user asks for net changes.
+func (o *Output) HoldsRows() bool { return o.Netted || o.MergedByTime && !o.Announces }
+
+// HoldsRecords reports whether any record for o may have to wait for a barrier.
+func (o *Output) HoldsRecords() bool { return o.HoldsRows() || o.Tombstones != deletion.HoldNone }
 
 // Refusal says what becomes of the results of one chain that an output's topic does not take.
 type Refusal struct {

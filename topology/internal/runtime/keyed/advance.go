@@ -64,9 +64,7 @@ func (o *Operator) Advance(w record.Watermark, b *record.Batch) (p verb.Progress
 	}
 	p.Watermark = o.progress(w, p.More)
 	p.Buffered += o.queue.Bytes()
-	if o.backlog != nil {
-		p.WaitingForTTL = int64(o.backlog.waiting.count)
-	}
+	o.noteWaiting(&p)
 	return p, err
 }
 

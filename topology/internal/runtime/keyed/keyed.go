@@ -131,6 +131,8 @@ type Operator struct {
 	now int64
 	// passed is a time before which all items have left the queue.
 	passed int64
+	// raised is the greatest due time that floor may have given a record, or 0.
+	raised int64
 	// lastDue is a time after which no buffered record is due.
 	lastDue int64
 	// out holds the results of the current batch, and outBytes is their size.
@@ -192,6 +194,7 @@ func New(ctx *verb.Context, opts Options, h Handler) (*Operator, error) {
 		o.restoreSkew()
 		restored := o.queue.Latest()
 		o.slowest, o.lags = restored.Slowest, restored.Lags
+		o.restoreRaised()
 	}
 	return o, err
 }

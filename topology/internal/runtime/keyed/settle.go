@@ -1,8 +1,8 @@
 package keyed
 
 import (
-	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // The watermark never passes the last records of a quiet topic, so an operator that waits for it
@@ -104,16 +104,49 @@ func (o *Operator) floor(r *record.Record) {
 		return
 	}
 
-	// The step merges the changes of one due time. The raised time may separate r from those that
-	// have already left, so the user gets a notice.
-	if o.ctx.Pace.Merges {
-		o.ctx.Notices.Add(notice.SplitByQuiet, 1)
-	}
+	o.raised = max(o.raised, floor)
 	stamp := record.Stamp{Due: floor}
 	if r.Stamp != nil {
 		stamp.Origin = r.Stamp.Origin
 	}
+	if stamp.Origin != "" && o.opts.Ordered {
+		stamp.Origin = raisedOrigin(r.Stamp)
+	}
 	r.Stamp = &stamp
+}
+
+// raisedOrigin returns the origin of a result whose due time is raised. Two changes of a row may have
+// had different due times, and now get the same. Their origins alone could put the older one last,
+// which would leave the row wrong. So the new origin begins with the former due time. The two bytes
+// before that sort below every other origin, and so put the record before those that are not raised.
+func raisedOrigin(former *record.Stamp) string {
+	return string(record.AppendTime([]byte{0, 1}, former.Due)) + former.Origin
+}
+
+// restoreRaised sets o.raised after a restore. An earlier attempt can have raised a due time only to
+// an estimate that it has stored.
+func (o *Operator) restoreRaised() {
+	if !o.ctx.Timed || !o.settles() {
+		return
+	}
+	for group := range record.KeyGroup(o.ctx.Groups) {
+		if o.ctx.Owns(group) {
+			o.raised = max(o.raised, o.queue.Clock(group).Estimate)
+		}
+	}
+}
+
+// noteWaiting tells p what waits in the queue and may be one part of a larger change. A raised due
+// time can separate a record from the other results of its cause. The outputs then hold their rows
+// until all steps have passed that time; see split_changes.go in package task.
+func (o *Operator) noteWaiting(p *verb.Progress) {
+	p.Raised, p.WaitsForTable = o.raised, o.opts.Holds != nil && o.holding()
+	if next := o.queue.Next(); o.opts.Ordered && o.settles() && next <= min(o.lastDue, record.MaxTime) {
+		p.FirstDue = next
+	}
+	if o.backlog != nil {
+		p.WaitingForTTL = int64(o.backlog.waiting.count)
+	}
 }
 
 // progress returns the watermark to send downstream, given the received one. It is lowered so that

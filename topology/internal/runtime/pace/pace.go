@@ -99,10 +99,6 @@ type Step struct {
 	// then follow the front, and so emit the last records of a quiet topic, which the watermark
 	// never passes.
 	Settles bool
-	// Merges is true if the step merges the changes that have the same due time. Its results are
-	// then correct only while all changes from one input record have one due time. If the step must
-	// raise the due time of a record, it therefore counts the notice SplitByQuiet.
-	Merges bool
 }
 
 // Shortest returns the least of the TTLs that are not 0, or 0.

@@ -19,15 +19,9 @@ func (t *table) skips(r *record.Record) bool {
 
 // transientDeletes tells why the job can send t a tombstone that is not provisional for a row that
 // the query still has, or returns "". That needs a query that can remove a row for a moment
-// (Transient). In addition, either several inputs write the topic (Shared), or not every tombstone
-// is sent as a provisional one first (AllHeld).
+// (Transient). In addition, not every tombstone is sent as a provisional one first (AllHeld).
 func (s *Sink) transientDeletes(t *table) string {
-	switch of := s.tombstones; {
-	// The sink deletes no rows.
-	case !t.target.Upserts():
-	case of.Transient && of.Shared:
-		return "several inputs write the topic; combine them with UNION ALL or merge"
-	case of.Transient && !of.AllHeld:
+	if of := s.tombstones; t.target.Upserts() && of.Transient && !of.AllHeld {
 		return "the sink has emit: every_update, or the job has at_least_once"
 	}
 	return ""

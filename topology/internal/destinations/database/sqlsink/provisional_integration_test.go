@@ -62,9 +62,8 @@ func testProvisionalTombstones(t *testing.T, db database) {
 func testWarningsOfDeletes(t *testing.T, db database) {
 	db.Query("CREATE TABLE t (id uuid PRIMARY KEY, n int UNIQUE)")
 	for want, tombstones := range map[string]destination.Tombstones{
-		"":               {Shared: true, OfErrors: true},
-		"several inputs": {Transient: true, AllHeld: true, Shared: true},
-		"at_least_once":  {Transient: true},
+		"":              {Transient: true, AllHeld: true, OfErrors: true},
+		"at_least_once": {Transient: true},
 	} {
 		d := open(t, db.URL(), sqltable.Spec{Key: fields(schema.String, "id")})
 		var log strings.Builder

@@ -1,0 +1,105 @@
+package task
+
+import (
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/topology"
+)
+
+// A settled barrier leaves no work behind that could be done now. But one result of an input record
+// may wait in the state of a step, while another has reached an output. That has three causes:
+//
+//   - A step with a TTL sorts a backlog by time, or waits to learn whether a key has expired.
+//   - A lookup waits for its table to load.
+//   - A quiet period has released the time of the record already. Each step then raises the due time
+//     of its part to the time that it has reached, and those times can differ. A table that merges
+//     the changes of one due time takes the parts one by one.
+//
+// Such a wait ends only with further input or with the passing of time, so no barrier can wait for
+// it. Instead the barrier names the outputs behind the step (record.Barrier.Waiting), which then
+// hold their rows as they do at an unsettled barrier. For the third cause, it also carries the
+// greatest raised time, because a later step cannot tell a raised record from any other.
+
+// maxHold is how long an output waits for the end of a change, so that a backlog of hours does not
+// keep all results from it.
+const maxHold = 30 * time.Second
+
+// patience measures how long successive barriers have found a change incomplete.
+type patience struct {
+	runs  bool
+	since time.Time
+}
+
+// isOver notes a barrier, and reports whether waits has been true at each one for maxHold.
+func (p *patience) isOver(waits bool, now time.Time) bool {
+	if !waits || !p.runs {
+		p.runs, p.since = waits, now
+	}
+	return now.Sub(p.since) >= maxHold
+}
+
+// outputSet has a bit for each output. In a plan with more than 64 outputs, several share a bit,
+// and so may wait for each other's changes.
+type outputSet uint64
+
+func setOf(output int) outputSet { return 1 << (output % 64) }
+
+func (s outputSet) has(output int) bool { return s&setOf(output) != 0 }
+
+// markOutputs sets step.outputs. The readers of a step come later in the plan.
+func markOutputs(s *Subtask) {
+	var reach func(targets []topology.Target) outputSet
+	reach = func(targets []topology.Target) (all outputSet) {
+		for _, t := range targets {
+			switch t.Kind {
+			case topology.ToStep:
+				all |= s.steps[t.Index].outputs
+			case topology.ToEdge:
+				all |= reach(s.opts.Plan.Edges[t.Index].Out)
+			default:
+				all |= setOf(t.Index)
+			}
+		}
+		return all
+	}
+	for i := range slices.Backward(s.steps) {
+		s.steps[i].outputs = reach(s.opts.Plan.Steps[i].Out)
+	}
+}
+
+// isDueBy reports whether a due time is not after a raised one, which is 0 if there is none.
+func isDueBy(due, raised int64) bool { return raised != 0 && due <= raised }
+
+// noteWaiting tells the barrier that is passing c whether a part of a change waits in step i. The
+// replay of a repair publishes only its last rows, and may end while such a part waits.
+func noteWaiting(s *Subtask, c *chain, i int) {
+	if s.opts.Cut != nil {
+		return
+	}
+
+	st := &s.steps[i]
+	c.raised = max(c.raised, st.raised)
+	if st.awaitsTTL || st.awaitsTable || st.firstDue != 0 && isDueBy(st.firstDue, c.raised) {
+		c.waiting |= st.outputs
+	}
+}
+
+// outputsBehind returns the outputs that records can reach from some targets.
+func outputsBehind(plan *topology.Plan, targets []topology.Target) (outputs []int) {
+	seen := map[topology.Target]bool{}
+	for todo := slices.Clone(targets); len(todo) > 0; todo = todo[1:] {
+		t := todo[0]
+		switch {
+		case seen[t]:
+		case t.Kind == topology.ToStep:
+			todo = append(todo, plan.Steps[t.Index].Out...)
+		case t.Kind == topology.ToEdge:
+			todo = append(todo, plan.Edges[t.Index].Out...)
+		default:
+			outputs = append(outputs, t.Index)
+		}
+		seen[t] = true
+	}
+	return outputs
+}
