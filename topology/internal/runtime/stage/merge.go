@@ -18,7 +18,8 @@ import (
 // the new owner begins one. These two updates are the halves of a move, and may arrive in either
 // order. The updates of one owner keep their order. The stage Merge keeps the last result of each
 // owner that has not ended, and sums the moves of which it has seen only one half. It emits when no
-// move is open and at most one owner is left.
+// move is open and at most one owner is left. A row that is deleted and soon returns under another
+// key counts as moving too; see departed.go in package join.
 //
 // The stage Rows comes next and stores the emitted result. Merge therefore drops its own copy of
 // the row, and remembers only which owner it came from. If left rows can become final, Merge keeps

@@ -26,6 +26,9 @@ type sideStep struct {
 	// merged is true if the results of the join pass the stage Merge, which unites the results for
 	// the old and the new join key of a left row.
 	merged bool
+	// departed is nil unless the step is the left side of a foreign-key join that takes changes on
+	// arrival.
+	departed *departedRows
 	// key is nil if records keep their key.
 	key *expression.Program
 	// prefix begins the origins of the results, which order the records with the same due time. It
@@ -56,6 +59,9 @@ func (j *join) newSide(ctx *verb.Context, side int, input string) (verb.Operator
 	}
 	if p := ctx.Pairing; p != nil && p.Key[side] != nil {
 		s.useLookupKey(p)
+	}
+	if j.Kind == foreignKey && side == verb.Left && !j.Ordered && !j.Broadcast && s.pairing == nil {
+		s.departed = new(departedRows)
 	}
 	apply, reject, class := s.streamRecord, ctx.Reject, byte(1)
 	if j.sides[side].Shape.Table { // tables come before streams
@@ -144,6 +150,12 @@ func (s *sideStep) tableChange(b *record.Batch, r *record.Record) error {
 		s.ctx.Failing.Begin(r.Group, failing.ID{Key: r.Key, Row: after})
 		deletion.MarkFailed(r)
 	}
+	if s.departed != nil && was && !is {
+		s.departed.add(r.Key, oldKey)
+	} else if s.departed != nil && is && !was {
+		oldKey, was = s.departed.take(r.Key)
+	}
+
 	var move stage.Move
 	if was && is {
 		move = s.moveBetween(oldKey, newKey)
