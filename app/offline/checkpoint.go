@@ -127,7 +127,7 @@ func (c *checkpoint) restore(plan *topology.Plan, now time.Time, o *Options) (*c
 		next.inFlight[i].Handle = topology.BackfillInFlight(transitions, []record.InFlight{f.Handle})[0]
 	}
 	topology.PrepareForInFlight(plan, transitions)
-	if err := errors.Join(next.checkInFlight(before, plan),
+	if err := errors.Join(next.regroupRows(plan), next.checkInFlight(before, plan),
 		plan.SetBackfill(topology.BackfillOf(transitions))); err != nil {
 		return nil, err
 	}

@@ -154,7 +154,7 @@ func (j *Job) Stats(subtask int) *task.Stats { return j.attempt.subtasks[subtask
 
 // Restart crashes the job and restores its last checkpoint with the given options. Results that were
 // not committed are lost. The graph may differ if no state is lost by that. The number of key groups
-// may differ if the checkpoint has no in-flight records. If o.Groups is 0, that number stays the same.
+// may differ if no in-flight record is for a step. If o.Groups is 0, that number stays the same.
 func (j *Job) Restart(o Options) (err error) {
 	if j.finite && j.attempt != nil {
 		return errors.New("a finite job keeps no state to restart from")

@@ -44,6 +44,7 @@ func afterOrdersAWeekApart(t *testing.T, o offline.Options) string {
 		must(t, err)
 		must(t, job.Commit(t.Context()))
 	}
+	must(t, job.Finish(t.Context())) // the second order waits until the first is known to have expired
 	written := job.Output("result")
 	return string(written[len(written)-1].Value)
 }
