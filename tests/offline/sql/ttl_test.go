@@ -5,6 +5,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/weirstream/weir/app/offline"
 	"github.com/weirstream/weir/app/query"
@@ -37,6 +38,7 @@ func TestAGroupExpiresWhateverFollows(t *testing.T) {
 
 func afterOrdersAWeekApart(t *testing.T, o offline.Options) string {
 	const day = 86_400_000
+	o.Start = time.UnixMilli(8 * day)
 	job, err := offline.Start(o)
 	must(t, err)
 	for _, at := range []int64{day, 8 * day} {
