@@ -27,10 +27,13 @@ type Seek struct {
 	// Replaced counts the partitions for which the job had no offset in the topic that the source
 	// reads after the request, as when that topic was recreated.
 	Replaced int `json:"replaced,omitempty"`
+	// Loss is true if Request stands for a value of --accept-loss. After such a loss the offsets of a
+	// source may have gone back, which a job must know for as long as it stores older ones.
+	Loss bool `json:"loss,omitempty"`
 }
 
 // Moves reports whether the request has set the positions of its source.
-func (s Seek) Moves() bool { return s.Record == record.Position{} }
+func (s Seek) Moves() bool { return !s.Loss && s.Record == record.Position{} }
 
 // SeeksIn returns the seeks in Manifest.Plan or Savepoint.Plan. They are stored in the plan so that
 // the job can be rolled back to a binary that knows no seeks. That binary must decode the last

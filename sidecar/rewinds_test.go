@@ -1,10 +1,10 @@
 package sidecar_test
 
 import (
-	"errors"
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/tests/faultproxy"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/spectest"
 	"github.com/weirstream/weir/tests/virtual"
@@ -59,16 +59,36 @@ func (b *bench) seekBack() {
 
 // recreateInput gives the new topic a number with an earlier timestamp, so that only its ID helps.
 func (b *bench) recreateInput() {
+	b.loseInput()
+	b.produceAt(0, 1)
+	b.reachSum(1)
+}
+
+// loseInput replaces the input with an empty topic, and accepts that.
+func (b *bench) loseInput() {
 	b.produceAt(0, 4, 5, 6)
 	b.reachSum(6)
 	b.e.DeleteTopic(b.in)
 	b.e.CreateExactTopic(b.in, 2, "retention.ms=-1")
-	b.produceAt(0, 1)
+	b.acceptLoss()
+}
 
-	var loss interface{ Loss() string }
-	if err := b.refusedWith("--accept-loss"); !errors.As(err, &loss) {
-		b.t.Fatal(err)
+// Without topic IDs, a recreated topic looks like a truncated one. Its first partition gets no record
+// until the flag is gone.
+func TestATruncationFreezesNoRowOnceItsFlagIsRemoved(t *testing.T) {
+	for kind, asTable := range map[string]bool{"upsert": true, "aggregate": false} {
+		t.Run(kind, func(t *testing.T) {
+			virtual.Test(t, func(t *testing.T) {
+				b := newSumBench(t, fakeWith(t, faultproxy.Redpanda()).Endpoint)
+				b.settings.Graph = b.lastBehindAnotherKey(asTable)
+				b.loseInput()
+				b.produceAt(1, 7)
+				b.reachSum(7)
+
+				b.settings.AcceptLoss = nil
+				b.produceAt(0, 8)
+				b.reachSum(8)
+			})
+		})
 	}
-	b.settings.AcceptLoss = []string{loss.Loss()}
-	b.reachSum(1)
 }

@@ -13,3 +13,9 @@ func PositionSteps(g *Graph) []string {
 	plan := reorder.Decide(g.inner())
 	return append(slices.Sorted(maps.Keys(plan.Upserts)), plan.Indexed...)
 }
+
+// StoresPositions reports whether a job of g stores the positions of records beside any keys.
+func StoresPositions(g *Graph) bool {
+	plan := reorder.Decide(g.inner())
+	return len(plan.Upserts)+len(plan.Verbs) > 0
+}

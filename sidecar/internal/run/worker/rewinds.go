@@ -7,16 +7,14 @@ import "time"
 // --accept-loss for a recreated or truncated topic.
 func (dep *Deployment) noteRewinds() {
 	rewinds := &dep.plan.Rewinds
-	for _, s := range dep.seeks() {
-		if !s.Moves() {
+	// During a rolling restart, this instance may accept a loss before the coordinator knows of it.
+	for _, s := range dep.seeks().WithLosses(dep.env.Settings, time.Now()) {
+		if !s.Moves() && !s.Loss {
 			continue
 		}
 		rewinds.Moves++
 		if s.Applied.After(rewinds.Last) {
 			rewinds.Last = s.Applied
 		}
-	}
-	if len(dep.env.Settings.AcceptLoss) > 0 {
-		rewinds.Last = time.Now()
 	}
 }

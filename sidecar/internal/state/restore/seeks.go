@@ -3,6 +3,7 @@ package restore
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/report/damage"
@@ -69,7 +70,7 @@ func (s seekApplier) apply(ctx context.Context, positions []record.Position) (se
 		}
 	}
 
-	applied := slices.Clone(s.applied)
+	applied := slices.Clone(s.applied).WithLosses(s.settings, time.Now())
 	var found []damage.Entry
 	for i, result := range results {
 		applied = append(applied, result.Seek)

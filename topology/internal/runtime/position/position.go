@@ -7,14 +7,13 @@
 //
 // # Offsets that go back
 //
-// After --seek, or in a recreated topic, a lower offset may be the newer record. A position therefore
-// names its log, which is a digest of the topic, its ID, and the number of moves by --seek. Marks of
-// another log decide nothing.
+// After --seek, or in a recreated or truncated topic, a lower offset may be the newer record. A position
+// therefore names its log, which is a digest of the topic, its ID, and the number of such rewinds. Marks
+// of another log decide nothing.
 //
 // That is not enough, because the job may still hold records from before such a rewind, and a
-// record does not tell its log. Nor does the log change if a partition is truncated. So the mark of a
-// record that was written before the rewind is doubtful: it overtakes only the records that are no
-// later by their Kafka timestamps either.
+// record does not tell its log. So the mark of a record that was written before the rewind is doubtful:
+// it overtakes only the records that are no later by their Kafka timestamps either.
 package position
 
 import (
@@ -30,7 +29,7 @@ import (
 
 // Rewinds tells what may have made the offsets of a job's sources go back.
 type Rewinds struct {
-	// Moves counts the requests of --seek that have moved a source.
+	// Moves counts the requests of --seek that have moved a source, and the accepted losses of sources.
 	Moves int
 	// Last is a time at or after the last rewind. It is zero if there has been none.
 	Last time.Time
