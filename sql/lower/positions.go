@@ -26,6 +26,7 @@ func (l *lowering) keepPositions(sink section, out *relation.Output) {
 	case session.AcceptsArrival && out.Target.Destination != nil: // its sink would compare by default
 		sink.set("keep_positions", "0s")
 	case session.AcceptsArrival:
+	case sink.index("partitioner") >= 0, sink.index("omit_key") >= 0: // the compiler tells whether keys stay together
 	case connector.Expires(session.TTL):
 		sink.set("keep_positions", session.TTL)
 	default:

@@ -274,16 +274,33 @@ func randomEventChain(random *rand.Rand, pick eventPick) eventChain {
 	return c
 }
 
+// withRandomSettings adds settings and declarations, none of which changes the rows.
+func withRandomSettings(random *rand.Rand, script string) string {
+	script = []string{keepsForever, keepsAnHour}[random.IntN(2)] + script
+	if random.IntN(3) == 0 {
+		script = withDeclaredKey(script)
+	}
+	if random.IntN(3) == 0 {
+		script = strings.Replace(script, "depot INT, n INT)", "depot INT, n INT, "+
+			"ts TIMESTAMP_LTZ(3) METADATA FROM 'timestamp', WATERMARK FOR ts AS ts - INTERVAL '5' SECOND)", 1)
+	}
+	if random.IntN(4) == 0 {
+		script = "SET 'table.exec.mini-batch.enabled' = 'true';" + script
+	}
+	return script
+}
+
 func TestTheOrderOfAPartitionDecidesBehindRandomSteps(t *testing.T) {
-	for name, pick := range eventPicks {
+	picks := maps.Clone(eventPicks)
+	picks["two statements"] = eventPick{
+		query: "SELECT KEY, n FROM @ WHERE depot < 3; INSERT INTO kept SELECT KEY, n FROM @ WHERE depot >= 3",
+	}
+	for name, pick := range picks {
 		t.Run(name, func(t *testing.T) {
 			for seed := range testrun.Seeds(t, 60) {
 				random := rand.New(rand.NewPCG(seed, uint64(len(pick.query))))
 				chain := randomEventChain(random, pick)
-				script := []string{keepsForever, keepsAnHour}[random.IntN(2)] + chain.script()
-				if random.IntN(3) == 0 {
-					script = withDeclaredKey(script)
-				}
+				script := withRandomSettings(random, chain.script())
 
 				j := startEvents(t, script, random)
 				for range 1 + random.IntN(3) {

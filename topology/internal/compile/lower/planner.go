@@ -72,7 +72,7 @@ func (p *planner) layOut() {
 	// A basic plan has no netting, because stored revisions have its digest.
 	if p.full {
 		p.netted = netting.Decide(p.graph)
-		p.reordered = reorder.Decide(p.graph)
+		p.reordered, p.sharedSteps = reorder.Decide(p.graph), map[string]*sharedStep{}
 		p.mergeable = p.netted.Mergeable(p.graph, p.plan.Shortcuts())
 		p.batched = p.netted.Batched(p.graph, p.plan.Shortcuts())
 		p.keepFormer = netting.KeepFormerRows(p.graph, p.plan.Shortcuts())
@@ -85,6 +85,7 @@ func (p *planner) layOut() {
 	for i := range p.graph.Sinks {
 		p.sink(&p.graph.Sinks[i])
 	}
+	p.finishSharedSteps()
 	p.joinEndings()
 	p.applyPace()
 	p.paceSteps()
@@ -185,7 +186,8 @@ type planner struct {
 	// carryUnions has the streams that lead to a sink which copies an Avro union.
 	carryUnions map[string]bool
 	// reordered tells which steps compare the positions of records; see positions.go.
-	reordered reorder.Plan
+	reordered   reorder.Plan
+	sharedSteps map[string]*sharedStep
 	// full is false for a basic plan; see topology.NewBasicPlan.
 	full bool
 	// These are the decisions of package netting. netted has the sinks that write net changes.
@@ -500,14 +502,17 @@ func (p *planner) gather(name string, inputs []*stream, route distribution, ownC
 	chain := p.chain(name)
 	var moved []*stream
 	for _, s := range inputs {
-		// A stream that is in the right subtasks already needs only a local edge.
-		by := route
-		if s.route == route {
-			by = unrouted
-		}
-		moved = append(moved, p.edge(name, s, by, chain))
+		moved = append(moved, p.enter(name, s, route, chain))
 	}
 	return union(moved, chain)
+}
+
+// enter brings s into a chain by route. A stream that has the route already needs only a local edge.
+func (p *planner) enter(name string, s *stream, route distribution, chain int) *stream {
+	if s.route == route {
+		route = unrouted
+	}
+	return p.edge(name, s, route, chain)
 }
 
 // union merges several streams of one chain. The result has the strictest policy of each source,

@@ -34,6 +34,10 @@ func (p *planner) sink(k *dag.SinkNode) {
 		return
 	}
 	for i, from := range k.From {
+		if step := p.reordered.Shared[reorder.SinkStep(k, from)]; step != "" {
+			p.joinSharedStep(step, k, i)
+			continue
+		}
 		name, in := inputName(k, from), k.Inputs[i]
 		s := p.dropOvertaken(reorder.SinkStep(k, from), p.sinkStream(k, from, in.Key))
 		if in.Attributes != nil {

@@ -46,5 +46,5 @@ func Compare(before, now *blueprint.Blueprint, sameKeys func(operator string) bo
 	// Tell each transition where the checkpoint has its entries, and in which layout.
 	recompute.LocateEntries(c, conversion)
 	explain.Changes(c, blocked)
-	return append(c.List, positionSteps(now)...)
+	return append(c.List, positionSteps(before, now)...)
 }

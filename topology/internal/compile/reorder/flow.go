@@ -13,8 +13,10 @@ import (
 type flow struct {
 	// single is true if each record stems from one input record, whose position it has.
 	single bool
-	// topics are the inputs of the job that cause the records.
-	topics []string
+	// sources are the inputs of the job that cause the records, and topics are what those read.
+	sources, topics []string
+	// ownOrder is true downstream of a step that gives its results another order on purpose.
+	ownOrder bool
 	// stateful is true downstream of keyed state, and ttl is the longest TTL of that state, or 0.
 	stateful bool
 	ttl      time.Duration
@@ -25,16 +27,25 @@ type flow struct {
 	rows, scatteredRows []string
 }
 
+// with returns the flow of the union of two streams.
+func (f flow) with(other flow) flow {
+	return flow{
+		single: f.single && other.single, ownOrder: f.ownOrder || other.ownOrder,
+		sources: dag.Union(f.sources, other.sources), topics: dag.Union(f.topics, other.topics),
+		stateful: f.stateful || other.stateful, ttl: max(f.ttl, other.ttl), tombstones: f.tombstones || other.tombstones,
+		rows: dag.Union(f.rows, other.rows), scatteredRows: dag.Union(f.scatteredRows, other.scatteredRows),
+	}
+}
+
+func (f flow) sharesTopic(other flow) bool {
+	return slices.ContainsFunc(f.topics, func(topic string) bool { return slices.Contains(other.topics, topic) })
+}
+
 // inputOf returns the flow of the records that reach the verb of o. It leaves out the table of a join.
 func (a *analysis) inputOf(o *dag.OperatorNode) flow {
 	in := flow{single: true}
 	for _, name := range o.From {
-		f := a.flows[name]
-		in = flow{
-			single: in.single && f.single, topics: dag.Union(in.topics, f.topics),
-			stateful: in.stateful || f.stateful, ttl: max(in.ttl, f.ttl), tombstones: in.tombstones || f.tombstones,
-			rows: dag.Union(in.rows, f.rows), scatteredRows: dag.Union(in.scatteredRows, f.scatteredRows),
-		}
+		in = in.with(a.flows[name])
 	}
 	if a.rejoins(o) {
 		in.scatteredRows = in.rows
@@ -48,13 +59,12 @@ func (a *analysis) inputOf(o *dag.OperatorNode) flow {
 
 // rejoins reports whether one topic feeds several inputs of o.
 func (a *analysis) rejoins(o *dag.OperatorNode) bool {
-	var topics []string
+	var earlier flow
 	for _, name := range o.From {
-		own := a.flows[name].topics
-		if slices.ContainsFunc(own, func(topic string) bool { return slices.Contains(topics, topic) }) {
+		if earlier.sharesTopic(a.flows[name]) {
 			return true
 		}
-		topics = append(topics, own...)
+		earlier = earlier.with(a.flows[name])
 	}
 	return false
 }
@@ -64,6 +74,7 @@ func (a *analysis) rejoins(o *dag.OperatorNode) bool {
 func (a *analysis) behind(o *dag.OperatorNode, in flow, overtakes bool) flow {
 	out := in
 	out.single = in.single && keepsPositions(o, overtakes)
+	out.ownOrder = in.ownOrder || a.corrects(o) || sorts(o)
 	out.stateful = in.stateful || o.Keyed
 	out.ttl = max(in.ttl, time.Duration(a.graph.TTLOf(o))*time.Millisecond)
 	out.tombstones = in.tombstones && !o.FiltersTombstones() && o.Op != dag.Unnest
@@ -89,6 +100,12 @@ func keepsPositions(o *dag.OperatorNode, overtakes bool) bool {
 	// The result of a verb such as over reflects all records that it has got so far. The last result
 	// must win, so positions may decide only if the verb has got its records in their order.
 	return o.Compiled.Traits.Results == verb.OneAtMost && !o.FollowsTime() && !overtakes
+}
+
+// sorts reports whether o puts the records of each key into the order of time. A join does not count,
+// because its key is seldom that of a sink.
+func sorts(o *dag.OperatorNode) bool {
+	return o.Sides == nil && (o.FollowsTime() || o.Order != nil && !o.Keyed)
 }
 
 // scatters reports whether o keeps the order only of the records with one key. Among the verbs that

@@ -29,17 +29,18 @@ type Plan struct {
 	// Verbs names the operators whose verbs compare them.
 	Verbs []string
 	// Upserts has the steps that drop overtaken records, by their names.
-	Upserts map[string]overtaken.Retention
+	Upserts map[string]Upsert
+	// Shared has, by SinkStep, the name in Upserts for each input that shares its step with others.
+	Shared map[string]string
 	// Indexed names the operators whose several results of one record need an index each.
 	Indexed []string
 }
 
-// SinkStep returns the name in Plan.Upserts for one input of a sink.
-func SinkStep(k *dag.SinkNode, from string) string {
-	if len(k.From) > 1 {
-		return "sink." + k.Name + "." + from + ".positions"
-	}
-	return "sink." + k.Name + ".positions"
+// Upsert is a step that drops overtaken records.
+type Upsert struct {
+	Keep overtaken.Retention
+	// Sources names the sources of those records.
+	Sources []string
 }
 
 // TableStep returns the name in Plan.Upserts for an operator that makes a table of a stream.
@@ -47,7 +48,8 @@ func TableStep(o *dag.OperatorNode) string { return o.Name + ".positions" }
 
 // Decide returns the plan for g.
 func Decide(g *dag.Graph) Plan {
-	a := analysis{graph: g, flows: map[string]flow{}, plan: Plan{Upserts: map[string]overtaken.Retention{}}}
+	a := analysis{graph: g, flows: map[string]flow{}}
+	a.plan = Plan{Upserts: map[string]Upsert{}, Shared: map[string]string{}}
 	if g.AcceptsArrival {
 		return a.plan
 	}
@@ -55,14 +57,15 @@ func Decide(g *dag.Graph) Plan {
 	for i := range g.Sources {
 		s := &g.Sources[i]
 		a.flows[s.Name] = flow{
-			single: s.Rows == nil && s.File == nil, tombstones: true, topics: []string{cmp.Or(s.Topic, s.TopicPattern)},
+			single: s.Rows == nil && s.File == nil, tombstones: true,
+			sources: []string{s.Name}, topics: []string{cmp.Or(s.Topic, s.TopicPattern)},
 		}
 	}
 	for i := range g.Operators {
 		a.addOperator(&g.Operators[i])
 	}
-	for i := range g.Sinks {
-		a.addSink(&g.Sinks[i])
+	for _, w := range a.findWriters() {
+		a.addWriters(w)
 	}
 	return a.plan
 }
@@ -88,8 +91,8 @@ func (a *analysis) addOperator(o *dag.OperatorNode) {
 	if o.Rows == nil {
 		return
 	}
-	sorts := o.Out.Timed && !o.Pace.ImmediateRows
-	if out.single && !sorts && !o.Pace.Copied && !a.inOrder(o.Name, sameKey()) {
+	sortsRows := o.Out.Timed && !o.Pace.ImmediateRows
+	if out.single && !sortsRows && !o.Pace.Copied && !a.inOrder(o.Name, sameKey()) {
 		a.addUpsert(TableStep(o), out, 0)
 	}
 	a.flows[o.Name] = flow{}
@@ -101,28 +104,10 @@ func picks(o *dag.OperatorNode) bool {
 	return traits.Ranked.Latest || o.State != nil && traits.Pace.Order == pace.ByArrival
 }
 
-// addSink decides on each input of k. A stream that has passed no state gains none. Neither does a sink
-// with several topics, in which one key stands for several rows.
-func (a *analysis) addSink(k *dag.SinkNode) {
-	period := k.Encoding.KeepPositions
-	if !a.upserts(k) || k.Route != nil || period != nil && *period == 0 {
-		return
-	}
-	for i, from := range k.From {
-		if f := a.flows[from]; f.single && f.stateful && !a.inOrder(from, sameKey().before(k.Inputs[i].Key)) {
-			a.addUpsert(SinkStep(k, from), f, *cmp.Or(period, new(time.Duration)))
-		}
-	}
-}
-
-// upserts reports whether each record of k replaces the row of its key.
-func (a *analysis) upserts(k *dag.SinkNode) bool {
-	return a.graph.WritesRows(k) || k.Encoding.KeepPositions != nil
-}
-
 // addUpsert adds a step for records with the flow f. period is 0 for the default.
 func (a *analysis) addUpsert(step string, f flow, period time.Duration) {
-	a.plan.Upserts[step] = overtaken.Retention{Period: cmp.Or(period, f.ttl, defaultPeriod), ByWatermark: f.ttl > 0}
+	keep := overtaken.Retention{Period: cmp.Or(period, f.ttl, defaultPeriod), ByWatermark: f.ttl > 0}
+	a.plan.Upserts[step] = Upsert{Keep: keep, Sources: f.sources}
 	a.plan.Indexed = dag.Union(a.plan.Indexed, f.scatteredRows)
 }
 

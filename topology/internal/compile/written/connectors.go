@@ -46,9 +46,10 @@ func ConnectorsOf(spec *Spec) Connectors {
 		c.Sources[s.Name] = digestOf(options)
 	}
 	for _, s := range spec.Sinks {
-		// A check for nulls changes no row that the sink writes.
+		// A check for nulls changes no row that the sink writes. Positions only choose among the results
+		// that the same query can have anyway.
 		encoding := slices.DeleteFunc(slices.Clone(s.Encoding), func(a verb.Arg) bool {
-			return a.Name == "not_null" || a.Name == "key_not_null"
+			return a.Name == "not_null" || a.Name == "key_not_null" || a.Name == "keep_positions"
 		})
 		c.Sinks[s.Name] = digestOf(appendArgs([]string{s.Format, s.Key}, encoding))
 	}
