@@ -53,7 +53,8 @@ func sourceProperties() []property {
 			Name: "on_late", Enum: topology.Policies(), Doc: "Policy for a record that is too late for a window, " +
 				"a join, over or match: fail, drop or dead_letter. There is no default: " +
 				"a source that feeds such an operator must choose. Only drop also accepts what window_rows, " +
-				"deduplicate and an inner interval join miss, which otherwise damages the results. A table takes only drop.",
+				"deduplicate and an inner interval join miss, which otherwise damages the results. " +
+				"A table, or a source without time, takes only drop.",
 		},
 		{
 			Name: "late_topic", Doc: "Topic for the records that on_late: dead_letter rejects. " +

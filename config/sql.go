@@ -87,7 +87,7 @@ func (s *script) keyOrder() (keyColumns map[string][]string, acceptsArrival bool
 }
 
 // lateness returns the names of the sources for which the script chooses no policy for late records,
-// and of those whose event time stands for PROCTIME(). s may be nil.
+// and of the sources and windows whose time stands for PROCTIME(). s may be nil.
 func (s *script) lateness() (byDefault, procTime []string) {
 	if s == nil {
 		return nil, nil

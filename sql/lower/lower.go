@@ -105,7 +105,7 @@ type Pipeline struct {
 	// NullFilters names the filters that drop the rows which violate a NOT NULL of a sink.
 	NullFilters []string
 	// DefaultLate names the sources for which the script chooses no policy for late records. ProcTime
-	// names those whose event time stands for PROCTIME().
+	// names the sources, and the windows over tables, whose time stands for PROCTIME().
 	DefaultLate, ProcTime []string
 	// Tables describes the table of each sink in Upserts, by the name of the sink.
 	Tables map[string]*scriptnames.Table

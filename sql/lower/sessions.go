@@ -37,6 +37,9 @@ func (l *lowering) windowRows(r *relation.Relation) stream {
 			verb.at(limit.Pos).setOption(limit.Path[0], limit.Value)
 		}
 	}
+	if k.Table != nil && k.Table.OnProcTime {
+		l.ProcTime = append(l.ProcTime, l.stateOf[r])
+	}
 	l.inEventTime(r)
 	return s
 }

@@ -207,6 +207,15 @@ func (l *lowering) inEventTime(step *relation.Relation) {
 	}
 }
 
+// goesByProcTime reports whether the event time of the table r stands for PROCTIME(). A column that casts
+// the Kafka timestamp has the same expression, but with a WATERMARK it is a true event time.
+func goesByProcTime(r *relation.Relation) bool {
+	isDeclared := func(c relation.Column) bool {
+		return c.Name == r.Table.TimeColumn() && relation.IsProcTime(c.Read, nil)
+	}
+	return r.Table.Time != nil && relation.IsProcTime(r.Table.Time, nil) && !slices.ContainsFunc(r.Columns, isDeclared)
+}
+
 // dropLate gives the source of a table a policy for late records, unless it has one.
 func (l *lowering) dropLate(r *relation.Relation) {
 	// This table reads a stream of a pipeline file, whose sources the script does not write.
@@ -214,7 +223,7 @@ func (l *lowering) dropLate(r *relation.Relation) {
 		return
 	}
 
-	name, isProcTime := l.built[r].names[0], r.Table.Time != nil && relation.IsProcTime(r.Table.Time, nil)
+	name, isProcTime := l.built[r].names[0], goesByProcTime(r)
 	if isProcTime && !slices.Contains(l.ProcTime, name) {
 		l.ProcTime = append(l.ProcTime, name)
 	}

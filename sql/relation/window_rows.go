@@ -31,4 +31,6 @@ type TableWindows struct {
 	Time *expr.Expr
 	// Wait is how many milliseconds after its end a window still takes changes.
 	Wait int64
+	// OnProcTime is true if Time stands for PROCTIME().
+	OnProcTime bool
 }

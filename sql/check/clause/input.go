@@ -25,6 +25,8 @@ type Input struct {
 	// Closed is set instead of Window for a window over changing rows. The rows have been assigned
 	// to their windows already, and Closed only has the expressions that read the bounds.
 	Closed *eventtime.Window
+	// OnProcTime is true if the window is on PROCTIME(), and reads the records' own times in its place.
+	OnProcTime bool
 	// SessionRows is set if Window is a SESSION in FROM. It returns each single row with the bounds
 	// of its session, for a query that does not group by them; see sessions.go in package check.
 	SessionRows func() *Input

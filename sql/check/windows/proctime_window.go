@@ -39,7 +39,7 @@ func followRecordTime(b *clause.Builder, q clause.Context, call *syntax.Window, 
 
 	b.Warnf(call.Time.Pos, "this window on PROCTIME() uses the event time of its input, or the Kafka timestamps "+
 		"of a table without a WATERMARK; on a quiet topic, the last window stays open unless 'weir.time.follow' is 'clock'")
-	in.Relation = WithAnyTime(in.Relation)
+	in.Relation, in.OnProcTime = WithAnyTime(in.Relation), true
 
 	// PROCTIME() is a cast of the record's timestamp. Without that cast, it is the plain event
 	// time.

@@ -82,7 +82,7 @@ func windowRows(
 	if syntax.CallsProcTime(w.Call.Time) {
 		time = carryStamp(s.Rows, b.Place(at, in.Names.Stamp))
 	}
-	s.Table = &relation.TableWindows{Time: time, Wait: tableWait(b, w, in.Relation)}
+	s.Table = &relation.TableWindows{Time: time, Wait: tableWait(b, w, in.Relation), OnProcTime: in.OnProcTime}
 	// The rows are assigned to their windows now, so Closed has only the expressions for the bounds.
 	// OverTable makes a later GROUP BY on those bounds give a stream, and not a table.
 	rows.Closed = &eventtime.Window{Start: bounds[0].Read, End: bounds[1].Read, Time: bounds[2].Read}

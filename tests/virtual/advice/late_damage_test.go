@@ -111,7 +111,7 @@ func TestEachStepThatMissesALateRecordDamagesItsResults(t *testing.T) {
 				testrun.Slow(t)
 			}
 			asUser(t, func(u *user) {
-				u.edit("amount INT", "amount INT, "+timeInSeconds+", WATERMARK FOR ts AS ts - INTERVAL '1' SECOND")
+				u.edit("amount INT", timedOrders)
 				u.appendTo(step.query, "")
 				u.sendALateOrder()
 				u.job = u.start(runJob)
@@ -162,40 +162,54 @@ func TestALateRemovalFromATableIsDamage(t *testing.T) {
 	})
 }
 
-func TestADeduplicationInYAMLThatMayDropANewRecordIsDamage(t *testing.T) {
-	testrun.Slow(t)
-	asUser(t, func(u *user) {
-		u.kafka.CreateExactTopic("sales", 1)
-		start := func(option string) {
-			s := u.settings
-			u.write("job.yaml", fmt.Sprintf(`version: 1
+// deduplicateInYAML starts a pipeline file whose source has some further options.
+func (u *user) deduplicateInYAML(options string) {
+	s := u.settings
+	u.write("job.yaml", fmt.Sprintf(`version: 1
 job: shop
 kafka: {brokers: [%q]}
 checkpoint: {store: %q}
 state: {dir: %q}
 http: {listen: %q}
 sources:
-  orders: {topic: orders, format: json, time: {from: at, unit: s, disorder: 1s}%s}
+  orders: {topic: orders, format: json%s}
 operators:
   first: {from: orders, key: customer, deduplicate: {within: 30s}}
 sinks:
   sales: {from: first, topic: sales}
-`, s["kafka.brokers"], s["checkpoint.store"], s["state.dir"], s["http.listen"], option))
-			u.job = u.start("weir run job.yaml")
-		}
-		for _, second := range []int{10, 200, 220, 50, 300} {
-			u.orderAt(second, 1)
-		}
-		start("")
-		verdict := u.awaitOutput("weir status job.yaml", isDamaged).says("late records of orders that may be no duplicates")
+`, s["kafka.brokers"], s["checkpoint.store"], s["state.dir"], s["http.listen"], options))
+	u.job = u.start("weir run job.yaml")
+}
 
-		u.stop()
-		u.run(strings.Replace(verdict.printed("weir acknowledge"), "job.sql", "job.yaml", 1))
-		start(", " + verdict.find(`set (on_late: \w+) in their source`))
-		u.orderAt(110, 1)
-		u.orderAt(400, 1)
-		u.awaitOutput("weir status job.yaml", "Such a record may")
-		time.Sleep(jobstatus.Recently + time.Minute)
-		u.awaitOutput("weir status job.yaml", "is healthy")
-	})
+func TestADeduplicationInYAMLThatMayDropANewRecordIsDamage(t *testing.T) {
+	testrun.Slow(t)
+	clocks := map[string]string{"event time": ", time: {from: at, unit: s, disorder: 1s}", "no time": ""}
+	for name, clock := range clocks {
+		t.Run(name, func(t *testing.T) {
+			asUser(t, func(u *user) {
+				send := func(seconds ...time.Duration) {
+					for _, second := range seconds {
+						at := virtual.Start.Add(second*time.Second - time.Hour)
+						r := kafkatest.Record{Value: fmt.Appendf(nil, `{"customer":"ann","at":%d}`, at.Unix())}
+						if clock == "" {
+							r.Time = at
+						}
+						u.kafka.Produce("orders", r)
+					}
+				}
+				u.kafka.CreateExactTopic("sales", 1)
+				send(10, 200, 220, 50, 300)
+				u.deduplicateInYAML(clock)
+				verdict := u.awaitOutput("weir status job.yaml", isDamaged).says("of orders that may be no duplicates")
+
+				u.stop()
+				u.run(strings.Replace(verdict.printed("weir acknowledge"), "job.sql", "job.yaml", 1))
+				u.deduplicateInYAML(clock + ", " + verdict.find(`set (on_late: \w+) in their source`))
+				send(110, 400)
+				u.awaitOutput("weir status job.yaml", "Such a record may")
+				time.Sleep(jobstatus.Recently + time.Minute)
+				u.awaitOutput("weir status job.yaml", "is healthy")
+			})
+		})
+	}
 }

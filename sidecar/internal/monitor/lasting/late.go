@@ -75,10 +75,7 @@ func (j LateJudge) entryFor(late control.LateRecords) (_ damage.Entry, isDamage 
 	cause, _ := notice.Parse(late.Cause)
 	operator := stepname.Owner(late.Step)
 	sources, disorder := j.unconsenting(operator, late.Source)
-	// A deduplication in SQL keeps the first row of a key, however far apart the rows are. Its TTL
-	// only allows it to forget the key, so both decisions are right.
-	isRight := (cause == notice.DelayedDropped || cause == notice.DelayedPassed) && j.graph.Places[operator] != ""
-	if len(sources) == 0 || isRight {
+	if len(sources) == 0 || j.isHarmless(operator, cause) {
 		return damage.Entry{}, false
 	}
 
@@ -96,6 +93,17 @@ func (j LateJudge) entryFor(late control.LateRecords) (_ damage.Entry, isDamage 
 
 	e.Topics = slices.DeleteFunc(e.Topics, j.isLeftAlone)
 	return e, len(e.Topics) > 0
+}
+
+// isHarmless reports whether the results of an operator are right although it has noted the cause.
+func (j LateJudge) isHarmless(operator string, cause notice.Cause) bool {
+	// A deduplication in SQL keeps the first row of a key, however far apart the rows are. Its TTL
+	// only allows it to forget the key, so both decisions are right.
+	if cause == notice.DelayedDropped || cause == notice.DelayedPassed {
+		return j.graph.Places[operator] != ""
+	}
+	// By processing time, a row belongs to the window in which it was written, whatever happens to it later.
+	return cause == notice.LateRemoval && slices.Contains(j.graph.ProcTime, operator)
 }
 
 // unconsenting returns the sources of some late records that do not ask to drop them, and the

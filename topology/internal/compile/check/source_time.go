@@ -82,7 +82,8 @@ func (c *compilation) latePolicy(path string, s written.SourceSpec) *dag.ErrorPo
 	switch {
 	case s.OnLate != "" && i < 0:
 		c.fault(path+".on_late", "%q is not a policy%s", s.OnLate, args.OneOf(s.OnLate, dag.Policies()))
-	case s.OnLate != "" && !s.Time.Given():
+	// A deduplication judges the records of such a source by their Kafka timestamps, and drop accepts its errors.
+	case s.OnLate != "" && dag.Policy(i) != dag.Drop && !s.Time.Given():
 		c.fault(path+".on_late", "has no effect without time")
 	case dag.Policy(i) == dag.DeadLetter && topic == "":
 		c.fault(path+".late_topic", "is missing, expected the topic for the records that on_late: dead_letter rejects")

@@ -54,7 +54,7 @@ type Spec struct {
 	AcceptsArrival bool
 	// DefaultLate names the sources that have on_late: drop only because that is the default of SQL.
 	// Their late records are damage. ProcTime names the sources whose event time stands for
-	// PROCTIME(), so that none of their records is late.
+	// PROCTIME(), so that none of their records is late, and the windows over tables whose time does.
 	DefaultLate, ProcTime []string
 	// Variables has the environment variables in each expression, by its path, for messages. The empty
 	// path has those of the script.
