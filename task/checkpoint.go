@@ -64,8 +64,9 @@ type checkpoint struct {
 	// unfinished is the work that the barrier has left in the steps (delays.go).
 	unfinished unfinished
 	// asksToSettle is true if rows or errors wait for a settled barrier. serviceDown is true if
-	// calls wait for an unavailable service. Both go into the Report.
-	asksToSettle, serviceDown bool
+	// calls wait for an unavailable service, and needsInput if an error waits for the rest of a change.
+	// They go into the Report.
+	asksToSettle, serviceDown, needsInput bool
 	// unsettledTopics becomes Report.Unsettled.
 	unsettledTopics []string
 	// parkAt is when a final barrier stops waiting for services, or zero for never.

@@ -95,3 +95,22 @@ func topicsBehind(plan *topology.Plan, targets []topology.Target) (topics []stri
 	}
 	return topics
 }
+
+// outputsBehind returns the outputs that records can reach from some targets.
+func outputsBehind(plan *topology.Plan, targets []topology.Target) (outputs []int) {
+	seen := map[topology.Target]bool{}
+	for todo := slices.Clone(targets); len(todo) > 0; todo = todo[1:] {
+		t := todo[0]
+		switch {
+		case seen[t]:
+		case t.Kind == topology.ToStep:
+			todo = append(todo, plan.Steps[t.Index].Out...)
+		case t.Kind == topology.ToEdge:
+			todo = append(todo, plan.Edges[t.Index].Out...)
+		default:
+			outputs = append(outputs, t.Index)
+		}
+		seen[t] = true
+	}
+	return outputs
+}

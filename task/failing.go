@@ -112,10 +112,11 @@ func rejectOldest(s *Subtask, i int) error {
 func passFailing(s *Subtask, c *chain, i int) error {
 	st := &s.steps[i]
 	// A row may fail only because a part of its change still waits upstream (split_changes.go). That
-	// must not stop the job. The barrier becomes unsettled, so that the row's tombstone waits too.
+	// must not stop the job. The barrier becomes unsettled, so that the row's tombstone waits too. The
+	// outputs may then ask for a pause of the sources, which would keep that part from ever passing.
 	waits := c.waiting&st.outputs != 0 && holdsFatalError(s, i)
 	if isOver := st.patience.isOver(waits, s.opts.Now()); waits && !isOver {
-		c.unsettled = true
+		c.unsettled, c.passing.needsInput = true, true
 	}
 
 	if c.unsettled && st.failing.Len() > 0 {

@@ -300,13 +300,15 @@ func (h *heldOutput) judge(s *Subtask, c *chain) error {
 	case inDoubt && v.incomplete:
 		h.count(s, notice.UnsettledWritten, h.log.len())
 	}
-	if inDoubt && mayRepeat {
+	// The queue cannot take all tombstones of the blocks, so it could not match them with their rows.
+	if inDoubt && mayRepeat || h.tombstones != nil && h.log.hasBlocks() {
 		return h.log.markReplaced()
 	}
 	return nil
 }
 
-// writeOldest writes one part of the log, without the rows in doubt that later ones replace.
+// writeOldest writes one part of the log, without the rows in doubt that later ones replace. A row
+// that only follows overflowed tombstones through the log is not in doubt.
 func (h *heldOutput) writeOldest(s *Subtask) error {
 	rows, err := h.log.takeOldest()
 	if err != nil {
@@ -318,7 +320,7 @@ func (h *heldOutput) writeOldest(s *Subtask) error {
 		switch r := &rows.records[i]; {
 		case rows.replaced == nil || !rows.replaced[i]:
 			kept = append(kept, *r)
-		case h.planned.Netted, isDueBy(r.Due(), h.verdict.raised):
+		case h.planned.Netted, h.planned.HoldsRows() && isDueBy(r.Due(), h.verdict.raised):
 		case h.tombstones == nil || !h.tombstones.selects(r):
 			kept = append(kept, *r)
 		case h.planned.Announces:

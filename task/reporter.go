@@ -89,7 +89,7 @@ func (r *reporter) save(ctx context.Context, cp *checkpoint) error {
 		Attempt: r.opts.Attempt, Checkpoint: cp.id, Subtask: r.opts.Index, Positions: cp.positions,
 		Align: cp.aligned, Freeze: cp.froze, ServiceDown: cp.serviceDown, Unsorted: cp.unsorted,
 		Idleness: cp.idleness, AsksToSettle: cp.asksToSettle, Unsettled: cp.unsettledTopics,
-		Moving:   len(cp.overtaken) > cp.held,
+		Moving: len(cp.overtaken) > cp.held, NeedsInput: cp.needsInput,
 		Overtook: cp.overtaking, Idle: cp.idle, Settled: cp.settled && !cp.hasInFlight(), Results: cp.results,
 	}
 	report.Behind, report.Delays = delaysOf(cp, r.opts.Plan)

@@ -289,6 +289,9 @@ type Report struct {
 	// ServiceDown is true if calls wait for a service that is unavailable. No pause can then settle a
 	// barrier, so the coordinator ignores AsksToSettle in all reports of the checkpoint.
 	ServiceDown bool `json:",omitempty"`
+	// NeedsInput is true if an error will stop the job unless further input completes a change soon. The
+	// coordinator ignores AsksToSettle then too.
+	NeedsInput bool `json:",omitempty"`
 	// Results counts the records that the subtask has written in this attempt, up to the barrier.
 	Results int64 `json:",omitempty"`
 	// Idleness is set at a final checkpoint, for the partitions with event time.

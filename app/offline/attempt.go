@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -26,7 +27,7 @@ type attempt struct {
 	// open is the checkpoint in progress, or nil. next is the ID of the next one.
 	open *checkpoint
 	next record.CheckpointID
-	// kept has the last in-flight records that were stored under each number of a file.
+	// kept has the in-flight records of the last checkpoint and of the open one, by the number of the file.
 	kept map[int][]InFlight
 	// expired is the value of next at the last call of expire.
 	expired record.CheckpointID
@@ -228,12 +229,14 @@ func (a *attempt) report(_ context.Context, r task.Report) error {
 	}
 	a.open.moving = a.open.moving || r.Moving
 	a.open.behind = a.open.behind || r.Behind
-	a.open.asksToSettle = a.open.asksToSettle || r.AsksToSettle
+	a.open.needsInput = a.open.needsInput || r.NeedsInput
+	a.open.asksToSettle = (a.open.asksToSettle || r.AsksToSettle) && !a.open.needsInput
 	a.open.reports++
 	if a.open.reports < len(a.subtasks) {
 		return nil
 	}
 
+	maps.DeleteFunc(a.kept, func(file int, _ []InFlight) bool { return !a.open.hasFile(file) })
 	a.settling = a.open.asksToSettle
 	if a.paused && !a.settling {
 		a.resume()

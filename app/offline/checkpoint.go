@@ -42,6 +42,8 @@ type checkpoint struct {
 	// asksToSettle is true if a subtask wants the sources to pause at the next one. Both come from
 	// the task.Report of any subtask.
 	behind, asksToSettle bool
+	// needsInput is task.Report.NeedsInput of any subtask. It cancels asksToSettle.
+	needsInput bool
 	// moving is true if an in-flight record goes on by itself; see task.Report.Moving.
 	moving bool
 	// handles are the state handles that the subtasks have reported.
@@ -57,6 +59,11 @@ type InFlight struct {
 
 func newCheckpoint(plan *topology.Plan, now time.Time) *checkpoint {
 	return &checkpoint{groups: plan.Groups, taken: now, states: map[string][]verb.Entry{}}
+}
+
+// hasFile reports whether c refers to the in-flight records with the given record.InFlight.Subtask.
+func (c *checkpoint) hasFile(number int) bool {
+	return slices.ContainsFunc(c.inFlight, func(f InFlight) bool { return f.Handle.Subtask == number })
 }
 
 // encodeInFlight returns the records that a barrier has overtaken at a subtask, in one file for each

@@ -80,12 +80,12 @@ func (c *Coordinator) trigger(b record.Barrier) {
 //
 // It also decides whether the next barriers must be settled. A subtask asks for that while it holds
 // back results until a settled checkpoint. Such a barrier pauses the sources, so prepare resumes
-// them once no subtask asks any more. It also resumes them while a service is down, because the
-// records that wait for that service cannot finish, however long the sources pause.
+// them once no subtask asks any more. It also resumes them while records wait for a service that is
+// down, or for further input, because those cannot finish, however long the sources pause.
 func (c *Coordinator) prepare(ctx context.Context, a barrier.Prepare) {
 	p := c.open[a.Checkpoint]
 	p.Identity = a.Identity
-	settling := p.asksToSettle && !p.serviceDown
+	settling := p.asksToSettle && !p.cannotSettle
 	if c.settling && !settling {
 		c.opts.Subtasks.Resume()
 	}

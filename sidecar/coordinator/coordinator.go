@@ -76,9 +76,9 @@ type progress struct {
 	// busy is true if a subtask has read records since the previous barrier. shown is true if the
 	// checkpoint commits its offsets to the consumer group.
 	busy, shown bool
-	// asksToSettle is true if a subtask holds back results until a settled checkpoint. serviceDown
-	// is true if a subtask waits for a service that is unavailable.
-	asksToSettle, serviceDown bool
+	// asksToSettle is true if a subtask holds back results until a settled checkpoint. cannotSettle
+	// is true if a subtask waits for a service that is unavailable, or for further input.
+	asksToSettle, cannotSettle bool
 }
 
 // reported carries a subtask's report into the loop.
@@ -342,7 +342,7 @@ func (c *Coordinator) gather(e reported) {
 	p.Unaligned = p.Unaligned || e.report.Overtook
 	p.busy = p.busy || !e.report.Idle
 	p.asksToSettle = p.asksToSettle || e.report.AsksToSettle
-	p.serviceDown = p.serviceDown || e.report.ServiceDown
+	p.cannotSettle = p.cannotSettle || e.report.ServiceDown || e.report.NeedsInput
 	p.acked = append(p.acked, e.Subtask)
 }
 

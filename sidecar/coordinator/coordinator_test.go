@@ -35,6 +35,9 @@ type world struct {
 	commit chan record.CheckpointID
 	// silent subtasks do not report.
 	silent bool
+	// first and second are what the two subtasks report besides. paused counts the barriers with Settle.
+	first, second task.Report
+	paused        int
 	// busy is what the first trigger takes; triggered gets the time of each.
 	busy      time.Duration
 	triggered []time.Time
@@ -99,13 +102,16 @@ func (w *world) Trigger(b record.Barrier) {
 	if len(w.triggered) == 1 {
 		time.Sleep(w.busy)
 	}
+	if b.Settle {
+		w.paused++
+	}
 	if w.silent {
 		return
 	}
 	go func() {
-		for i := range 2 {
-			r := task.Report{Attempt: b.Attempt, Checkpoint: b.Checkpoint, Subtask: i,
-				Positions: make([]record.Position, 1), States: make([]record.StateHandle, 1)}
+		for i, r := range []task.Report{w.first, w.second} {
+			r.Attempt, r.Checkpoint, r.Subtask = b.Attempt, b.Checkpoint, i
+			r.Positions, r.States = make([]record.Position, 1), make([]record.StateHandle, 1)
 			if err := w.c.Report(context.Background(), r); err != nil {
 				panic(err)
 			}
@@ -362,4 +368,23 @@ func TestTheGroupGetsOffsetsEachSecond(t *testing.T) {
 			t.Errorf("of %d checkpoints %v have offsets, want %v", len(w.ended), shown, want)
 		}
 	})
+}
+
+func TestSourcesPauseOnlyIfThatCanSettleABarrier(t *testing.T) {
+	for _, other := range []task.Report{{}, {ServiceDown: true}, {NeedsInput: true}} {
+		synctest.Test(t, func(t *testing.T) {
+			w := &world{interval: time.Second, first: other, second: task.Report{AsksToSettle: true}}
+			done := start(t, w, time.Hour)
+			for range 3 {
+				<-w.commit
+			}
+			w.c.Stop()
+			if err := <-done; err != nil {
+				t.Fatal(err)
+			}
+			if want := !other.ServiceDown && !other.NeedsInput; (w.paused > 0) != want {
+				t.Errorf("%d barriers pause the sources after the report %+v", w.paused, other)
+			}
+		})
+	}
 }

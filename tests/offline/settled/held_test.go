@@ -184,8 +184,9 @@ CREATE VIEW balances AS SELECT id, SUM(cents) AS balance, COUNT(*) AS legs FROM
 
 // startSplitTransfer leaves the credit of a transfer waiting for a TTL, after its debit has passed.
 // The account 1 seems expired, but a partition that cannot be read may still renew it.
-func startSplitTransfer(t *testing.T, query string) job {
-	j := start(t, offline.Options{Graph: compile(t, balances+query, "ttl' = '0'", "ttl' = '1 h'"), Subtasks: 2})
+func startSplitTransfer(t *testing.T, query string, replacements ...string) job {
+	replacements = append([]string{"ttl' = '0'", "ttl' = '1 h'"}, replacements...)
+	j := start(t, offline.Options{Graph: compile(t, balances+query, replacements...), Subtasks: 2})
 	o := j.Options()
 	o.Partitions["transfers"] = 2
 	must(t, j.Restart(o))
@@ -205,7 +206,8 @@ func startSplitTransfer(t *testing.T, query string) job {
 	j.Stall("transfers", 1, true)
 	j.Wait(20 * time.Second)
 	j.send("transfers", 2, `"payee":1,"cents":5`)
-	j.commit()
+	must(t, j.Settle(t.Context()))
+	must(t, j.Checkpoint(t.Context()))
 	return j
 }
 
@@ -242,6 +244,31 @@ func TestAPartOfAChangeThatWaitsDoesNotStopTheJob(t *testing.T) {
 	j.commit()
 	if got := slices.Compact(j.totals()); !slices.Equal(got, []int{12}) {
 		t.Errorf("the totals are %v", got)
+	}
+}
+
+// A database asks for a pause of the input at an unsettled barrier. The credit could then never pass
+// in a backlog, and the error would stop the job.
+func TestAnErrorThatWaitsForAPartOfAChangeDoesNotPauseTheInput(t *testing.T) {
+	j := startSplitTransfer(t, `INSERT INTO totals SELECT 1, 60 / (SUM(balance) + 5) FROM balances;
+CREATE TABLE copies (id INT) WITH ('connector' = 'kafka', 'topic' = 'copies', 'format' = 'json');
+INSERT INTO copies SELECT id FROM transfers;`, toDatabase...)
+	must(t, j.Checkpoint(t.Context()))
+
+	before := len(j.Output("copies"))
+	j.send("transfers", 2, `"payee":2,"cents":0`)
+	for range 3 {
+		must(t, j.Checkpoint(t.Context()))
+	}
+	if read := len(j.Output("copies")) - before; read != 1 || !j.HoldsErrors() {
+		t.Fatalf("%d further records are read, and the error waits: %t", read, j.HoldsErrors())
+	}
+
+	j.Stall("transfers", 1, false)
+	j.Wait(15 * time.Second)
+	j.commit()
+	if j.lastTotal() != 12 {
+		t.Errorf("the totals are %v", j.totals())
 	}
 }
 
