@@ -192,7 +192,7 @@ func sortedLines(text string) []string {
 func TestDevForPrograms(t *testing.T) {
 	t.Setenv(asCommand, "1")
 	status, out, errOut := weir(t, "dev", "../../examples/orders/pipeline.yaml", "--output", "json",
-		"--input", "orders=../../../examples/orders/orders.jsonl")
+		"--input", "orders=../../examples/orders/orders.jsonl")
 	if status != exitFine || !strings.Contains(out, `{"topic":"customer-totals","key":"bob","value":"{\"orders\":1`) {
 		t.Errorf("status %d\n%s%s", status, out, errOut)
 	}
@@ -215,7 +215,7 @@ cluster: {peers: ["127.0.0.1:1"], listen: "127.0.0.1:1", dir: /nowhere}
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	status, out, errOut := weir(t, "dev", file, "--input", "orders=../../../examples/orders/orders.jsonl")
+	status, out, errOut := weir(t, "dev", file, "--input", "orders=../../examples/orders/orders.jsonl")
 	if status != exitFine || !strings.Contains(out, "customer-totals") {
 		t.Errorf("status %d\n%s%s", status, out, errOut)
 	}
@@ -261,16 +261,16 @@ func TestDevNamesWhatIsWrong(t *testing.T) {
 		{[]string{example, "--input", "orders=nowhere.jsonl"}, exitUsage, "nowhere.jsonl"},
 		{
 			[]string{
-				example, "--input", "orders=../../../examples/orders/orders.jsonl",
-				"--input", "orders=../../../examples/orders/pipeline.yaml",
+				example, "--input", "orders=../../examples/orders/orders.jsonl",
+				"--input", "orders=../../examples/orders/pipeline.yaml",
 			}, exitUsage, "into one file",
 		},
 		{
-			[]string{example, "--partitions", "0", "--input", "orders=../../../examples/orders/orders.jsonl"},
+			[]string{example, "--partitions", "0", "--input", "orders=../../examples/orders/orders.jsonl"},
 			exitUsage, "at least 1",
 		},
 		{
-			[]string{example, "--within", "1ns", "--input", "orders=../../../examples/orders/orders.jsonl"}, exitFailed,
+			[]string{example, "--within", "1ns", "--input", "orders=../../examples/orders/orders.jsonl"}, exitFailed,
 			"within 1ns, --within allows more\n",
 		},
 	}

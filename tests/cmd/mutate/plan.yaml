@@ -68,8 +68,8 @@ planted:
     insert: ; if mutant.On($ID) { defer h.recount(c, h.other.matches+1); return h.emitPair(c, &h.row, &h.other) }
   - name: over continues a key after a pause of exactly its TTL
     file: topology/internal/verbs/over/handler.go
-    after: h.timers.Passed(h.head.time, c.Elapsed(now))
-    insert: ' && !(c.Elapsed(now)-h.head.time == h.ttl && mutant.On($ID))'
+    after: h.timers.Passed(h.head.use(), next, c.Elapsed(next.Last))
+    insert: ' && !(c.Elapsed(next.Last)-h.head.time == h.ttl && mutant.On($ID))'
   - name: over expires a key a millisecond late
     file: topology/internal/verbs/over/expiry.go
     after: at = h.timers.FirstTimer(c, h.head.time)

@@ -2,7 +2,9 @@ package oracle
 
 import (
 	"fmt"
+	"math"
 	"math/rand/v2"
+	"path"
 	"slices"
 	"strings"
 	"testing"
@@ -10,10 +12,11 @@ import (
 
 // A range extends the TTL, so a random operator rarely meets a pause of exactly that length. Here
 // most pauses are within two milliseconds of it. A key ends by its timer or by its next record,
-// depending on the order.
+// depending on the order. In a bulk load the Kafka timestamps stand still, so only a sorted key ends.
 func TestOverAtTheBoundaryOfItsTTL(t *testing.T) {
-	for _, order := range []string{"event_time", "arrival"} {
-		t.Run(order, func(t *testing.T) {
+	for _, feed := range []string{"event_time/live", "event_time/loaded", "arrival/live", "arrival/loaded"} {
+		order, isLoaded := path.Dir(feed), path.Base(feed) == "loaded"
+		t.Run(feed, func(t *testing.T) {
 			forSeeds(t, 3, func(t *testing.T, random *rand.Rand) {
 				m := &overModel{gap: 2 + random.Int64N(2)}
 				m.add("row_number()", func(_ []event, i int) any { return i + 1 })
@@ -21,6 +24,12 @@ func TestOverAtTheBoundaryOfItsTTL(t *testing.T) {
 				events := generate(random, stream{
 					source: "a", partitions: 1, count: 80, step: 3, keys: 2, fields: overFields,
 				})
+				for i := range events {
+					events[i].written = 1e12
+					if !isLoaded {
+						events[i].written += events[i].due
+					}
+				}
 
 				job := runWithFaults(t, random, windowSource(0)+fmt.Sprintf(`
 operators: {o: {from: a, key: k, order: %s, over: {select: {%s}, ttl: %dms}}}
@@ -29,6 +38,8 @@ sinks: {o: {from: o, topic: o}}
 
 				if order == "event_time" {
 					events = slices.DeleteFunc(events, event.late)
+				} else if isLoaded {
+					m.gap = math.MaxInt64
 				}
 				expect(t, "rows", output(t, job, "o"), m.rows(events))
 			})

@@ -172,7 +172,7 @@ func isNamed(names []string, prefix, word string) bool {
 var decidedByScript = []string{
 	"from", "topic_pattern", "topic_from", "topics", "format", "key", "key_format", "key_type", "fields", "table",
 	"column_types", "omit", "metadata", "headers_from", "headers_from_base64", "null_unless", "required",
-	"not_null", "key_not_null",
+	"not_null", "key_not_null", "keep_positions",
 	"file", "settle", "fill", "start.group", "start.otherwise", "time.from", "time.unit", "time.disorder", "time.order",
 	"schema.subject", "schema.text", "key_schema.subject", "key_schema.text",
 	"schema.columns", "schema.read_defaults", "key_schema.columns", "key_schema.read_defaults",
