@@ -278,7 +278,7 @@ func (e *expiring) Timer(c *keyed.Call, tag []byte) error {
 	if !use.Dated() {
 		return nil
 	}
-	if due, err := f.ttl.Due(c, use.Kept); !due {
+	if due, err := f.ttl.Due(c, use); !due {
 		return step.Fatal(err)
 	}
 

@@ -16,16 +16,27 @@ const quietLimit = 30 * time.Second
 type ttlFeed struct {
 	name string
 	run  func(*ttlRun, ttlInput)
-	// live is true if the job gets some records at their own times.
-	live bool
+	// liveThirds is the share of the input that the job gets at the records' own times.
+	liveThirds int
+}
+
+// written returns the input with the Kafka timestamps that it has in one run of the feed.
+func (f ttlFeed) written(input ttlInput, loading ttlLoading, random *rand.Rand) ttlInput {
+	switch {
+	case loading == alwaysLoaded:
+		return input.loadedFrom(0, 3_600_000)
+	case loading == alwaysLive || random.IntN(2) == 0:
+		return input
+	}
+	return input.loadedFrom(len(input)*f.liveThirds/3, 0)
 }
 
 var ttlFeeds = []ttlFeed{
-	{name: "gradual", run: (*ttlRun).gradually, live: true},
+	{name: "gradual", run: (*ttlRun).gradually, liveThirds: 3},
 	{name: "backlog", run: (*ttlRun).backlog},
 	{name: "partition_ahead", run: (*ttlRun).partitionAhead},
 	{name: "side_ahead", run: (*ttlRun).sideAhead},
-	{name: "burst", run: (*ttlRun).burst, live: true},
+	{name: "burst", run: (*ttlRun).burst, liveThirds: 1},
 	{name: "regrouped", run: (*ttlRun).regrouped},
 }
 
@@ -82,12 +93,15 @@ func (r *ttlRun) rest(d time.Duration) {
 	}
 }
 
-func (r ttlRecord) sentAt() time.Time { return time.UnixMilli(int64(lifeStart + r.sent)) }
+// writtenAt returns when r reaches Kafka.
+func (r ttlRecord) writtenAt() time.Time {
+	return time.UnixMilli(int64(lifeStart + max(r.sent, r.loaded)))
+}
 
 // gradually writes each record at its time, and lets the job process it before the next one.
 func (r *ttlRun) gradually(input ttlInput) {
 	for _, rec := range input {
-		r.job.SetClock(rec.sentAt())
+		r.job.SetClock(rec.writtenAt())
 		r.do(r.job.Settle)
 		r.write(func() (int64, error) { return r.job.Append(rec.table.name, rec.encode(r.job.Now().UnixMilli())) })
 		if r.random.IntN(8) == 0 {
@@ -100,18 +114,10 @@ func (r *ttlRun) gradually(input ttlInput) {
 // store puts all records into their topics, as lag that the job cannot fetch before deliver. They
 // were written live or loaded at once, up to five days ago.
 func (r *ttlRun) store(input ttlInput) {
-	end, loaded := input[len(input)-1].sentAt(), r.random.IntN(2) == 0
-	if loading := input[0].table.loading; loading == alwaysLoaded {
-		end, loaded = end.Add(time.Hour), true
-	} else if loading == alwaysLive {
-		loaded = false
-	}
+	end := input[len(input)-1].writtenAt()
 	r.job.SetClock(end.Add(oneAmong(r.random, 0, time.Hour, 120*time.Hour)))
 	for _, rec := range input {
-		written := rec.sentAt()
-		if loaded {
-			written = end
-		}
+		written := rec.writtenAt()
 		r.write(func() (int64, error) { return r.job.AppendHeld(rec.table.name, rec.encode(written.UnixMilli())) })
 	}
 }
@@ -178,7 +184,11 @@ func (r *ttlRun) regrouped(input ttlInput) {
 
 // burst gives a live job most of its input at once, as after a pause of its machine.
 func (r *ttlRun) burst(input ttlInput) {
-	live, rest := input[:len(input)/3], input[len(input)/3:]
+	first := slices.IndexFunc(input, func(rec ttlRecord) bool { return rec.loaded > 0 })
+	if first < 0 {
+		first = len(input) / 3
+	}
+	live, rest := input[:first], input[first:]
 	r.gradually(live)
 	r.store(rest)
 	if r.random.IntN(2) == 0 {

@@ -22,11 +22,10 @@ type ttlTable struct {
 	// The partitions from filled on stay empty. byKey puts all records of a key into one partition.
 	partitions, filled int
 	byKey              bool
-	loading            ttlLoading
 }
 
 // ttlLoading tells which Kafka timestamps the records of a backlog have, if they have a WATERMARK.
-// The zero value leaves that to chance, which suits the steps that go by the column alone.
+// The zero value leaves that to chance in each run.
 type ttlLoading int
 
 const (
@@ -82,6 +81,8 @@ type ttlRecord struct {
 	// at is the time that counts, and sent is when a live producer writes the record. Both are
 	// milliseconds after lifeStart.
 	at, sent int
+	// loaded is when a bulk load writes the record instead, or 0.
+	loaded int
 }
 
 // encode returns the record as it is written at the given epoch time. The time that must not count
@@ -106,19 +107,39 @@ type ttlInput []ttlRecord
 func (input ttlInput) String() string {
 	var text strings.Builder
 	for _, r := range input {
-		fmt.Fprintf(&text, "  %s/%d k=%d n=%d time=%d sent=%d\n", r.table.name, r.partition, r.k, r.n, r.at, r.sent)
+		fmt.Fprintf(&text, "  %s/%d k=%d n=%d time=%d sent=%d loaded=%d\n",
+			r.table.name, r.partition, r.k, r.n, r.at, r.sent, r.loaded)
 	}
 	return text.String()
+}
+
+// loadedFrom returns a copy of input in which one load writes all records from the given index on,
+// some milliseconds after the last of them is sent.
+func (input ttlInput) loadedFrom(first, wait int) ttlInput {
+	input = slices.Clone(input)
+	for i := first; i < len(input); i++ {
+		input[i].loaded = input[len(input)-1].sent + wait
+	}
+	return input
+}
+
+// ttlLags has, by the time of a record, how much later its Kafka timestamp is. Up to a minute counts as 0.
+type ttlLags map[int]int
+
+func (input ttlInput) lags() ttlLags {
+	lags := ttlLags{}
+	for _, r := range input {
+		if r.table.watermark && r.loaded-r.at > 60_000 {
+			lags[r.at] = r.loaded - r.at
+		}
+	}
+	return lags
 }
 
 const ttlKeys = 6
 
 // input returns twelve TTLs of records, each with a time of its own. Key 0 is always busy.
 func (s *ttlScript) input() (input ttlInput) {
-	for _, table := range s.tables {
-		table.loading = s.loading
-	}
-
 	taken := map[int]bool{}
 	for k := range ttlKeys {
 		table := oneAmong(s.Rand, s.tables...)

@@ -143,7 +143,7 @@ func (h ttlHistory) firstRows(ttl int) (passed ttlHistory) {
 
 // newValues has n = 1 for each record of a stream whose k and n have not occurred for the TTL, and
 // n = 0 for the others. A distinct count over a stream is their sum.
-func (h ttlHistory) newValues(ttl int) (marked ttlHistory) {
+func (h ttlHistory) newValues(ttl int, lags ttlLags) (marked ttlHistory) {
 	until := map[[2]int]int{}
 	for _, c := range h {
 		value := [2]int{c.k, c.n}
@@ -151,7 +151,7 @@ func (h ttlHistory) newValues(ttl int) (marked ttlHistory) {
 		if c.at >= until[value] {
 			c.n = 1
 		}
-		until[value] = c.at + ttl
+		until[value] = max(until[value], c.at+lags[c.at]+ttl)
 		marked = append(marked, c)
 	}
 	return marked
@@ -174,9 +174,11 @@ type ttlGroup struct {
 	open     map[string]int
 }
 
-// grouped keeps a group until all its rows are final, and none has changed for the TTL.
-func (h ttlHistory) grouped(by ttlGrouping) ttlHistory {
+// grouped keeps a group until all its rows are final, and none has changed for the TTL, both by event
+// time and by Kafka timestamps.
+func (h ttlHistory) grouped(by ttlGrouping, lags ttlLags) ttlHistory {
 	var o ttlOutput
+	renew := func(g *ttlGroup) { g.until = max(g.until, o.after(lags[o.now]+by.ttl)) }
 	groups, groupOf := map[string]*ttlGroup{}, map[string]*ttlGroup{}
 	places := []string{"a", "b"}
 
@@ -187,7 +189,7 @@ func (h ttlHistory) grouped(by ttlGrouping) ttlHistory {
 			if c.kind == rowFinal {
 				old.final = append(old.final, c.n)
 			} else {
-				old.until = o.after(by.ttl)
+				renew(old)
 			}
 		}
 		if c.kind != rowPut {
@@ -196,7 +198,8 @@ func (h ttlHistory) grouped(by ttlGrouping) ttlHistory {
 
 		key := fmt.Sprint(c.k, onlyIf(by.byValue, c.n))
 		g := cmp.Or(groups[key], &ttlGroup{k: c.k, open: map[string]int{}})
-		groups[key], g.until = g, o.after(by.ttl)
+		groups[key] = g
+		renew(g)
 		if by.ofStream {
 			g.final = append(g.final, c.n)
 		} else {

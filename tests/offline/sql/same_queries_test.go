@@ -33,8 +33,8 @@ type ttlScript struct {
 	// sideOrders has ttlOutput.rightFirst of each join.
 	sideOrders []*bool
 	ties       ttlTies
-	// loading is that of all tables. A group, a regular join or a first row compares Kafka timestamps
-	// too, so the reference has to know them.
+	// loading is that of all tables. The reference of a regular join or a first row takes no mix of
+	// live and loaded records.
 	loading ttlLoading
 }
 
@@ -212,6 +212,10 @@ func (s *ttlScript) summary(in ttlView) ttlView {
 	}
 
 	query, ttl := s.over(in, firstRowsBy(order, 1))
+	s.loading = max(s.loading, alwaysLive)
+	if s.loading == alwaysLoaded {
+		ttl = noTTL
+	}
 	history := func(input ttlInput) ttlHistory { return in.history(input).firstRows(ttl) }
 	return s.add(ttlView{stream: true, grows: true, history: history}, "%s", query)
 }
@@ -219,20 +223,18 @@ func (s *ttlScript) summary(in ttlView) ttlView {
 // over gives a query its input and its TTL.
 func (s *ttlScript) over(in ttlView, sql string) (query string, ttl int) {
 	hint, ttls := s.hint(false, in.name)
-	s.loading = max(s.loading, alwaysLive)
-	if s.loading == alwaysLoaded {
-		ttls[0] = noTTL
-	}
 	return strings.NewReplacer("SELECT ", "SELECT "+hint, "$", in.name).Replace(sql), ttls[0]
 }
 
 func (s *ttlScript) group(in ttlView, summary keySummary) ttlView {
 	query, ttl := s.over(in, summary.sql)
 	by := ttlGrouping{ttl: ttl, ties: &s.ties, ofStream: in.stream, byValue: summary.byValue, of: summary.of}
-	history := func(input ttlInput) ttlHistory { return in.history(input).grouped(by) }
+	history := func(input ttlInput) ttlHistory { return in.history(input).grouped(by, input.lags()) }
 	if summary.countsValues && in.stream {
 		by.of = sumByKey.of
-		history = func(input ttlInput) ttlHistory { return in.history(input).newValues(ttl).grouped(by) }
+		history = func(input ttlInput) ttlHistory {
+			return in.history(input).newValues(ttl, input.lags()).grouped(by, input.lags())
+		}
 	}
 	return s.add(ttlView{unique: summary.unique, history: history}, "%s", query)
 }
@@ -304,7 +306,7 @@ func (s *ttlScript) totals(in ttlView) ttlView {
 	by := ttlGrouping{
 		ttl: noTTL, ties: new(ttlTies), of: func(v []int) []int { return []int{1_000_000*len(v) + sumOfValues(v)} },
 	}
-	history := func(input ttlInput) ttlHistory { return in.history(input).grouped(by) }
+	history := func(input ttlInput) ttlHistory { return in.history(input).grouped(by, nil) }
 	return s.add(ttlView{unique: true, history: history},
 		"SELECT /*+ STATE_TTL('%s' = '%s') */ k, 1000000 * COUNT(*) + SUM(n) AS n FROM %[1]s GROUP BY k",
 		in.name, oneAmong(s.Rand, "0", "365 d"))

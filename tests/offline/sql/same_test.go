@@ -57,19 +57,21 @@ func forTTLTrials(t *testing.T, quick uint64, compose func(*rand.Rand) ttlTrial)
 
 	for i := range testrun.Seeds(t, quick) {
 		t.Run(fmt.Sprint(first+i), func(t *testing.T) {
-			random := rand.New(rand.NewPCG(first+i, 0))
+			random, loads := rand.New(rand.NewPCG(first+i, 0)), rand.New(rand.NewPCG(first+i, 1))
 			trial := compose(random)
 			trial.keys = &keys
 			input, text := trial.script.input(), sameJobName+trial.settings+trial.script.text()
 			t.Logf("WEIR_SEED=%d\n%s", first+i, text)
-			trial.options, trial.answers = load(t, "job.sql", text), trial.script.answers(input)
+			trial.options = load(t, "job.sql", text)
 
 			for _, trial.feed = range ttlFeeds {
-				if trial.feed.live && trial.script.loading == alwaysLoaded {
+				if trial.feed.liveThirds > 0 && trial.script.loading == alwaysLoaded {
 					continue
 				}
 				trial.vary(random)
-				t.Run(trial.feed.name, func(t *testing.T) { trial.check(t, input, shrink) })
+				written := trial.feed.written(input, trial.script.loading, loads)
+				trial.expect(written)
+				t.Run(trial.feed.name, func(t *testing.T) { trial.check(t, written, shrink) })
 			}
 		})
 	}
@@ -83,10 +85,31 @@ type ttlTrial struct {
 	feed     ttlFeed
 	schedule uint64
 	keys     *keyCount
-	// answers are those of the script.
+	// answers are those of the script for an input with these lags.
 	answers [][]string
+	lags    ttlLags
 	// ends gives the input a final watermark.
 	crashes, ends bool
+}
+
+// counted returns the input as the TTLs see it. A job that sorts by event time ignores a load.
+func (trial *ttlTrial) counted(input ttlInput) ttlInput {
+	if trial.settings != sortedByTime {
+		return input
+	}
+
+	input = slices.Clone(input)
+	for i := range input {
+		input[i].loaded = 0
+	}
+	return input
+}
+
+// expect sets the answers for an input, unless its Kafka timestamps leave them as they are.
+func (trial *ttlTrial) expect(input ttlInput) {
+	if lags := trial.counted(input).lags(); trial.answers == nil || !maps.Equal(lags, trial.lags) {
+		trial.answers, trial.lags = trial.script.answers(trial.counted(input)), lags
+	}
 }
 
 func (trial *ttlTrial) vary(random *rand.Rand) {
@@ -112,7 +135,7 @@ func (trial *ttlTrial) check(t *testing.T, input ttlInput, shrink bool) {
 		trial.feed.name, o.Partitions, o.Subtasks, o.Unaligned, trial.crashes, err)
 	if shrink {
 		input = input.shrunk(func(rest ttlInput) bool {
-			failure := trial.run(t.Context(), rest, trial.script.answers(rest))
+			failure := trial.run(t.Context(), rest, trial.script.answers(trial.counted(rest)))
 			err = cmp.Or(failure, err)
 			return failure != nil
 		})

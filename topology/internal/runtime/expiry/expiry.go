@@ -190,13 +190,16 @@ func (t TTL) FirstTimer(c *keyed.Call, from int64) int64 {
 	return t.Removal(from)
 }
 
-// Due reports, in the call for a timer, whether a key may be removed. last is the time of the key's
-// last record. If the key must stay, Due sets the timer again. A key may have to stay even after
+// Due reports, in the call for a timer, whether a key may be removed. u is the use of the key.
+// If the key must stay, Due sets the timer again. A key may have to stay even after
 // the time of Removal: if a slow partition may still have a record for it, or if records with old
 // times have changed the state recently. keyed.Call.GroupEnd decides that.
-func (t TTL) Due(c *keyed.Call, last int64) (bool, error) {
-	return dueAt(c, c.GroupEnd(t.Removal(last)))
+func (t TTL) Due(c *keyed.Call, u Use) (bool, error) {
+	return dueAt(c, c.GroupEnd(t.Removal(u.Kept), t.kafkaEnd(u)))
 }
+
+// kafkaEnd returns when the TTL of a key ends by its Kafka timestamps.
+func (t TTL) kafkaEnd(u Use) int64 { return u.kafkaTime() + t.Millis }
 
 // dueAt reports whether the timer of the call has reached the given time. If not, it sets a timer
 // for that time.

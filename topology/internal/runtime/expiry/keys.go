@@ -189,7 +189,7 @@ func (k *Keys) Due(c *keyed.Call) (bool, error) {
 	if err != nil || !found {
 		return err == nil, err
 	}
-	if due, err := k.timers.Due(c, use.Last); !due {
+	if due, err := k.timers.Due(c, use.Last, k.timers.kafkaEnd(use)); !due {
 		return false, err
 	}
 	return true, k.used.Delete(c.Group, c.Key)

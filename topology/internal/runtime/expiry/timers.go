@@ -92,11 +92,11 @@ func (t *Timers) End(c *keyed.Call, last int64) (int64, error) {
 
 // Due reports, in the call for a timer, whether a key with the given last record has expired. If
 // Renew has stored a later time for the key, the TTL runs from that time. If the key has not
-// expired, Due sets the timer again.
-func (t *Timers) Due(c *keyed.Call, last int64) (bool, error) {
+// expired, Due sets the timer again. kafkaEnd is that of keyed.Call.GroupEnd.
+func (t *Timers) Due(c *keyed.Call, last, kafkaEnd int64) (bool, error) {
 	end, err := t.End(c, last)
 	if err != nil {
 		return false, err
 	}
-	return dueAt(c, c.GroupEnd(end))
+	return dueAt(c, c.GroupEnd(end, kafkaEnd))
 }

@@ -77,16 +77,18 @@ func (o *Operator) endLags() {
 }
 
 // byKafkaTime returns the watermark by which groups have expired by their Kafka timestamps too,
-// given the real watermark t. That is t itself unless the two are more than a minute apart.
+// given the real watermark t. That is t itself unless the two are more than a minute apart. With a
+// lag, half a TTL is enough, because a minute could be the whole TTL of a group that is being loaded.
 func (o *Operator) byKafkaTime(t int64) int64 {
 	limit, reached := t, o.kafkaProgress()
 	for _, lag := range o.lags {
-		if lag.Until > reached {
-			limit = min(limit, reached-lag.Millis)
+		tolerance := sameTime
+		if lag.Millis != 0 {
+			tolerance = min(sameTime, o.ctx.Pace.TTL/2)
 		}
-	}
-	if t-limit <= sameTime {
-		return t
+		if behind := reached - lag.Millis; lag.Until > reached && t-behind > tolerance {
+			limit = min(limit, behind)
+		}
 	}
 	return limit
 }

@@ -144,7 +144,11 @@ func (o *Operator) noteWrite(t, written int64) {
 // Removable returns the watermark by which groups may be removed, given the real watermark t. The
 // result is before t if the slowest partition has not got that far (slowest.go), if the Kafka timestamps
 // have not (lags.go), or if records with old times have changed groups within the last TTL.
-func (o *Operator) Removable(t int64) int64 {
+func (o *Operator) Removable(t int64) int64 { return o.removable(t, record.EndOfTime) }
+
+// removable is Removable for a group whose TTL ends at kafkaEnd by its own Kafka timestamps. Once the
+// operator has got that far, the lags of other groups do not keep it.
+func (o *Operator) removable(t, kafkaEnd int64) int64 {
 	ended := t > record.MaxTime || o.watermark.Time > record.MaxTime && o.backlog.isEmpty()
 	// The watermark alone decides if Kafka timestamps do not count, if t is no real time yet, or if
 	// the input has ended and no record waits.
@@ -154,7 +158,10 @@ func (o *Operator) Removable(t int64) int64 {
 
 	// watermarkAt is the event time of a partition that lags far behind, or record.EndOfTime.
 	handled := o.handled()
-	limit := min(o.byKafkaTime(t), o.watermarkAt(handled, t))
+	limit := min(t, o.watermarkAt(handled, t))
+	if kafkaEnd > o.kafkaProgress() {
+		limit = min(limit, o.byKafkaTime(t))
+	}
 	for _, w := range [...]writes{o.read.older, o.read.newer} {
 		// The TTLs of these writes have not ended on the wall clock. Their groups look up to w.lag
 		// older than they are, so the limit stays that far behind upTo. bound ends the wait once
@@ -170,12 +177,12 @@ func (o *Operator) Removable(t int64) int64 {
 // GroupEnd is called for the timer of a group whose TTL ends at the given time. If the result is
 // after c.Time, the group must stay, and the timer must be set again for that time. Each
 // postponement at least doubles the distance from the end of the TTL, so a backlog fires few timers
-// in vain.
-func (c *Call) GroupEnd(end int64) int64 {
+// in vain. kafkaEnd is the end by the group's Kafka timestamps, or record.EndOfTime if that is unknown.
+func (c *Call) GroupEnd(end, kafkaEnd int64) int64 {
 	if end > c.Time {
 		return end
 	}
-	missing := end - c.op.Removable(c.Time)
+	missing := end - c.op.removable(c.Time, kafkaEnd)
 	if missing <= 0 {
 		return end
 	}

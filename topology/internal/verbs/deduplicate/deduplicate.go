@@ -301,7 +301,7 @@ func (h *handler) Timer(c *keyed.Call, tag []byte) error {
 		return c.SetTimer(end, nil)
 	}
 	// Timers.Renew may have stored a later time than last.at. Due then sets the timer again.
-	if due, err := h.timers.Due(c, last.at); !due {
+	if due, err := h.timers.Due(c, last.at, record.EndOfTime); !due {
 		return err
 	}
 	// The period must also have passed by Kafka timestamps, or a duplicate may still be unread.

@@ -53,7 +53,7 @@ func (h *handler) expire(c *keyed.Call) (err error) {
 	// The TTL has ended, but GroupEnd may ask to keep the state longer, as when the slowest
 	// partition has not got that far. That is not done if there is a lead, because the waiting
 	// records get their rows only when the key is removed.
-	if next := c.GroupEnd(end); h.head.rows > 0 && h.ahead == 0 && next > c.Time {
+	if next := c.GroupEnd(end, record.EndOfTime); h.head.rows > 0 && h.ahead == 0 && next > c.Time {
 		h.head.timer = next
 		return h.save(c, c.SetTimer(next, nil))
 	}
