@@ -137,8 +137,12 @@ func countLateText(c *SourceClock, cause notice.Cause, most time.Duration) strin
 	if cause == notice.Idleness {
 		most += exactly(c.Time.DisorderSeconds)
 	}
-	return fmt.Sprintf(" If they are the backlog of a producer, weir rebuild FILE --count-late=%s counts them.",
-		duration.Format(duration.RoundUp(most)))
+	condition := "they are the backlog of a producer"
+	if c.Table { // a replay needs all versions of the rows
+		condition += ", and the topic is not compacted"
+	}
+	return fmt.Sprintf(" If %s, weir rebuild FILE --count-late=%s counts them.",
+		condition, duration.Format(duration.RoundUp(most)))
 }
 
 // wrongTime is a disorder that no job can wait for.

@@ -16,13 +16,18 @@ import (
 
 const timedOrders = "amount INT, " + timeInSeconds + ", WATERMARK FOR ts AS ts - INTERVAL '1' SECOND"
 
-// joinWithRates appends the rate of each order, or 0 if the join finds none.
-func (u *user) joinWithRates() {
-	u.kafka.CreateExactTopic("rates", 1, "cleanup.policy=compact")
+// declareRates adds a table with versions, and gives the orders event time.
+func (u *user) declareRates(cleanup string) {
+	u.kafka.CreateExactTopic("rates", 1, "cleanup.policy="+cleanup)
 	u.edit("amount INT", timedOrders)
 	u.edit("CREATE TABLE totals", "CREATE TABLE rates (name STRING PRIMARY KEY NOT ENFORCED, rate INT, "+timeInSeconds+
 		", WATERMARK FOR ts AS ts - INTERVAL '1' SECOND) WITH ('connector' = 'upsert-kafka', 'topic' = 'rates', "+
 		"'key.format' = 'raw', 'value.format' = 'json');\nCREATE TABLE totals")
+}
+
+// joinWithRates appends the rate of each order, or 0 if the join finds none.
+func (u *user) joinWithRates() {
+	u.declareRates("compact")
 	u.appendTo("SELECT COALESCE(r.rate, 0) FROM orders o "+
 		"LEFT JOIN rates FOR SYSTEM_TIME AS OF o.ts r ON o.customer = r.name", "")
 }

@@ -31,6 +31,7 @@ var lateTexts = map[notice.Cause]string{
 	notice.LateChange:     "%s has left late changes of %s out of closed windows",
 	notice.LateRemoval:    "%s has counted rows of %s that were replaced or deleted after their windows had closed",
 	notice.DelayedJoined:  "%s may have missed the matches of late records of %s",
+	notice.Disorder:       "%s has ignored late records of %s that precede the first rows of their keys",
 	notice.DelayedDropped: "%s has dropped late records of %s that may be no duplicates",
 	notice.DelayedPassed:  "%s has passed late records of %s that may be duplicates, or hide later records",
 }
@@ -84,7 +85,8 @@ func (j LateJudge) entryFor(late control.LateRecords) (_ damage.Entry, isDamage 
 		Text: fmt.Sprintf(lateTexts[cause], j.names().Subject(operator), strings.Join(sources, " or ")),
 		Late: damage.Lateness{Count: late.Count, Earliest: late.Earliest},
 	}
-	if late.Behind > 0 && late.Behind < wrongTime.Milliseconds() && j.dependsOnDelay(operator, cause) {
+	isPlausible := late.Behind > 0 && late.Behind < wrongTime.Milliseconds()
+	if isPlausible && !j.isVersion(late.Source, cause) && j.dependsOnDelay(operator, cause) {
 		e.Rebuildable, e.Late.DelayMillis = true, late.Behind+max(disorder.Milliseconds(), j.allowedMillis)
 	}
 	if j.replay == nil {
@@ -101,6 +103,10 @@ func (j LateJudge) isHarmless(operator string, cause notice.Cause) bool {
 	// only allows it to forget the key, so both decisions are right.
 	if cause == notice.DelayedDropped || cause == notice.DelayedPassed {
 		return j.graph.Places[operator] != ""
+	}
+	// Only SQL promises that the first row of a key is the earliest.
+	if cause == notice.Disorder {
+		return j.graph.Places[operator] == ""
 	}
 	// By processing time, a row belongs to the window in which it was written, whatever happens to it later.
 	return cause == notice.LateRemoval && slices.Contains(j.graph.ProcTime, operator)
@@ -129,8 +135,15 @@ func (j LateJudge) unconsenting(operator, source string) (names []string, disord
 	return names, disorder
 }
 
+// isVersion reports whether late records are versions that a temporal join has missed. The verdict
+// advises no rebuild for them, because that refuses if their topic is compacted, as is usual.
+func (j LateJudge) isVersion(source string, cause notice.Cause) bool {
+	isItsTable := func(s topology.SourceNode) bool { return s.Name == source && s.Shape.Table }
+	return cause == notice.DelayedJoined && slices.ContainsFunc(j.graph.Sources, isItsTable)
+}
+
 // dependsOnDelay reports whether --count-late can help. It has no effect on a deduplication or on
-// the changes of a table. Neither does it help the results that a pattern or LEAD has held back until
+// a window over a table. Neither does it help the results that a pattern or LEAD has held back until
 // the next record of their key, because no watermark has made those late.
 func (j LateJudge) dependsOnDelay(operator string, cause notice.Cause) bool {
 	holdsBack := func(a verb.Arg) bool { return a.Name == "match" || a.Name == "over" }

@@ -56,6 +56,7 @@ func (c *compilation) sourceTable(path string, s written.SourceSpec, node *dag.S
 		options := stage.SourceOptions{
 			Disorder: disorder, Arrival: ctx.Immediate || !source.Demand.History,
 			Versions: source.Versions && !ctx.Immediate, DatedDeletes: source.DatesDeletes(),
+			TellsDelays: source.Demand.AsOf && !ctx.Immediate,
 		}
 		// No sink reads a sorted copy. A repair must not repeat an old delete, because another program
 		// may have written the row since.

@@ -243,6 +243,8 @@ type rows struct {
 	// versions.go. datedDeletes is true if a tombstone may be due long after the changes that
 	// follow it.
 	versions, datedDeletes bool
+	// tellsDelays is true if a delayed change carries its own time; see delayed.go.
+	tellsDelays bool
 	// claims and encodedClaims are scratch memory.
 	claims        claims
 	encodedClaims []byte
@@ -291,6 +293,8 @@ type SourceOptions struct {
 	// long after the changes that follow it. Its record.Record.Timestamp then tells how far the
 	// event times of its partition had got.
 	DatedDeletes bool
+	// TellsDelays lets the readers call MeantTime.
+	TellsDelays bool
 	// Unknown tells what becomes of the deletion of a key that the table has never had.
 	Unknown UnknownDeletions
 }
@@ -299,7 +303,7 @@ type SourceOptions struct {
 func NewSourceRows(ctx *verb.Context, o SourceOptions) (verb.Operator, error) {
 	h := &rows{
 		byOffset: ctx.Timed, arrival: ctx.Timed && o.Arrival, ofSource: true, topicTags: topicTags(ctx),
-		versions: o.Versions, datedDeletes: o.DatedDeletes, unknown: o.Unknown,
+		versions: o.Versions, datedDeletes: o.DatedDeletes, tellsDelays: o.TellsDelays, unknown: o.Unknown,
 	}
 	if ctx.Prune != nil {
 		h.prune = func(b *record.Batch, r *record.Record) {
@@ -552,11 +556,17 @@ func (h *rows) pass(c *keyed.Call, r *record.Record, before, after []byte) {
 
 // passChange is pass for a change that is already packed.
 func (h *rows) passChange(c *keyed.Call, r *record.Record, value []byte) {
-	if h.timed && c.Time > r.Timestamp {
-		c.Emit(value, c.Time)
-	} else {
+	if !h.timed || c.Time <= r.Timestamp {
 		c.Pass(value)
+		return
 	}
+
+	headers := r.Headers
+	if h.tellsDelays && r.Value != nil { // a tombstone has no event time of its own
+		r.Headers = withMeantTime(r)
+	}
+	c.Emit(value, c.Time)
+	r.Headers = headers
 }
 
 // Timer implements keyed.Handler. It drops a deleted key once the watermark has passed keptUntil.

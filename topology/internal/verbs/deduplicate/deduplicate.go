@@ -198,8 +198,8 @@ func (h *handler) Ahead(records []record.Record) int {
 // Record implements keyed.Handler. A tombstone passes and is not remembered. The first record of a
 // key passes too, and its passage is stored.
 //
-// watchKey and watchDelay only count notices, for an incomplete key and for a record that is judged
-// long after its own time. They do not affect which records pass.
+// watchKey, watchDelay and watchOrder only report an incomplete key, and a record that is judged
+// after its own time. They do not affect which records pass.
 func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 	if r.Value == nil {
 		c.Pass(nil)
@@ -210,7 +210,7 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 	}
 	h.watchKey(r)
 	next := h.passageOf(c)
-	next.mark = h.markOf(r)
+	next.delay, next.mark = h.delayOf(c, r), h.markOf(r)
 	last, found, err := h.passed(c)
 	if err != nil {
 		return err
@@ -227,6 +227,7 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 // passage, by event time or by Kafka timestamp. Otherwise it passes, and the later of the two
 // passages is stored. The other is kept too if a record that is out of order may still repeat it.
 func (h *handler) furtherRecord(c *keyed.Call, r *record.Record, last, next passage) error {
+	h.watchOrder(r, last, next)
 	if h.repeatsInKafka(c, last, next) {
 		// A record that is also close to last by its own time is an ordinary duplicate, and needs
 		// no notice.

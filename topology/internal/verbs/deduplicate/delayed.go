@@ -6,6 +6,7 @@ import (
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/eventtime"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 )
 
 // watchDelay reports r in a notice if it was compared at the time judgedAt, and that is a whole
@@ -25,4 +26,21 @@ func (h *handler) watchDelay(cause notice.Cause, r *record.Record, judgedAt int6
 		Text: fmt.Sprintf("the key %s has the time %s, and was compared at %s",
 			r.Key, eventtime.Format(r.Timestamp), eventtime.Format(judgedAt)),
 	})
+}
+
+// delayOf returns the value of passage.delay for r.
+func (h *handler) delayOf(c *keyed.Call, r *record.Record) int64 {
+	if !h.ctx.Timed || h.arrival || h.ctx.Immediate {
+		return 0
+	}
+	return max(c.Time-r.Timestamp, 0)
+}
+
+// watchOrder reports r, whose passage is next, if it would have passed in place of the record of last
+// but for its delay. A copy of that record has the same event time, and so is not reported.
+func (h *handler) watchOrder(r *record.Record, last, next passage) {
+	earlierBy := last.at - last.delay - r.Timestamp
+	if next.delay > 0 && earlierBy > 0 && earlierBy < h.within {
+		h.ctx.Notices.Miss(notice.Disorder, r.Source, r.Timestamp, next.at)
+	}
 }

@@ -14,8 +14,8 @@ import (
 
 // passage has the times of a record. Its stored form is the field at, as record.AppendTime writes
 // it. The field arrival follows unless it is zero, which means that its times agree with at. Then
-// newest follows as a uvarint if it is set. A mark follows both, even if they are zero. Plan version 1
-// has only at.
+// newest follows as a uvarint if it is set. If delay or mark is set, they follow both, even if those
+// are zero: delay as a uvarint, and mark as the rest. Plan version 1 has only at.
 type passage struct {
 	// at is the time by which the operator has judged the record: its due time, or its Kafka
 	// timestamp in a stream without event time. arrival tells when it reached Kafka.
@@ -24,17 +24,23 @@ type passage struct {
 	// newest is the greatest Kafka timestamp of the key's other passages, if that is later than the
 	// one of this passage. Otherwise it is 0.
 	newest int64
+	// delay is how far the record was behind the watermark. It is 0 unless the operator sorts.
+	delay int64
 	// mark is the position of the record. It is empty unless the operator corrects; see correct.go.
 	mark string
 }
 
 func (p passage) append(dst []byte) []byte {
 	dst = record.AppendTime(dst, p.at)
-	if p.newest > 0 || p.mark != "" {
-		return append(binary.AppendUvarint(p.arrival.Append(dst), uint64(p.newest)), p.mark...)
+	hasTail := p.delay > 0 || p.mark != ""
+	if hasTail || p.newest > 0 || p.arrival.Differs() {
+		dst = p.arrival.Append(dst)
 	}
-	if p.arrival.Differs() {
-		return p.arrival.Append(dst)
+	if hasTail || p.newest > 0 {
+		dst = binary.AppendUvarint(dst, uint64(p.newest))
+	}
+	if hasTail {
+		dst = append(binary.AppendUvarint(dst, uint64(p.delay)), p.mark...)
 	}
 	return dst
 }
@@ -54,7 +60,12 @@ func readPassage(stored []byte) (passage, error) {
 	if !ok || size <= 0 && len(rest) > 0 {
 		return passage{}, errCorrupt
 	}
-	return passage{at: at, arrival: arrival, newest: int64(newest), mark: string(rest[size:])}, nil
+	rest = rest[size:]
+	delay, size := binary.Uvarint(rest)
+	if size <= 0 && len(rest) > 0 {
+		return passage{}, errCorrupt
+	}
+	return passage{at: at, arrival: arrival, newest: int64(newest), delay: int64(delay), mark: string(rest[size:])}, nil
 }
 
 func (p passage) kafkaTime() int64 { return cmp.Or(p.arrival.Timestamp, p.at) }

@@ -61,6 +61,9 @@ func (h *lookupJoin) Record(c *keyed.Call, r *record.Record) error {
 		keyless := *r
 		keyless.Key, result = nil, &keyless
 	} else if !e.nullPart {
+		if h.Kind == asOf {
+			h.lookedUp.set(c.Key, c.Time)
+		}
 		if pair[verb.Right], err = h.find(c, r); err != nil {
 			return err
 		}
@@ -86,6 +89,13 @@ func (h *lookupJoin) Record(c *keyed.Call, r *record.Record) error {
 // before this change may reach the join after it, and should still find the old row. So change also
 // notes the old row in h.recent, for a deletion and for the updates that needsUpdate selects.
 func (h *lookupJoin) change(c *keyed.Call, r *record.Record, row []byte) error {
+	former := func() ([]byte, error) {
+		old, err := load(c, h.rows)
+		return old.Value, err
+	}
+	if err := h.watchVersion(c, r, row, former); err != nil {
+		return err
+	}
 	if h.recent.wants(c) && (row == nil || h.recent.needsUpdate(c.Key, r)) {
 		old, err := load(c, h.rows)
 		if err != nil {

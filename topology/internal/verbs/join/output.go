@@ -39,6 +39,8 @@ type output struct {
 	// there was no match since the last left row, and isMissing if the last batch had none.
 	rate                   rates.Counts
 	awaitsMatch, isMissing bool
+	// lookedUp is empty without at: as_of; see missed_versions.go.
+	lookedUp lookedUp
 }
 
 func newOutput(ctx *verb.Context, j *join) *output {

@@ -139,11 +139,23 @@ func (h *versionLookup) Record(c *keyed.Call, r *record.Record) error {
 	case !isLeft(r) && e.final:
 		return h.versions.add(c, nil)
 	case !isLeft(r):
-		return h.versions.add(c, e.row)
+		return h.addVersion(c, r, e.row)
 	case e.nullKey || e.nullPart:
 		return h.sendUpdate(c, r, &e, half{}, updateFor(&e))
 	}
 	return step.Fatal(h.leftChange(c, r, &e))
+}
+
+// addVersion stores the row of the right change r, which is nil for a delete.
+func (h *versionLookup) addVersion(c *keyed.Call, r *record.Record, row []byte) error {
+	former := func() ([]byte, error) {
+		old, _, err := h.versions.at(c, c.Time)
+		return old, err
+	}
+	if err := h.watchVersion(c, r, row, former); err != nil {
+		return err
+	}
+	return h.versions.add(c, row)
 }
 
 // leftChange handles a change of a left row that has a join key. An update with the same join.time
@@ -233,6 +245,8 @@ func (h *versionLookup) lookUp(c *keyed.Call, r *record.Record, e *envelope, tim
 		if err := c.SetTimer(time, append([]byte{rowIsDue}, e.key...)); err != nil {
 			return err
 		}
+	} else if !h.lookedUp.since(c.Key, time) {
+		h.lookedUp.set(c.Key, time)
 	}
 
 	if err := h.save(c, l); err != nil {
