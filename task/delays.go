@@ -61,6 +61,8 @@ func (u *unfinished) noteState(n record.CheckpointID, i int, st *step) {
 // notes that the records queued since the previous call were first stored by this checkpoint.
 type ttlSorter interface {
 	WaitingSince(barrier record.CheckpointID) record.CheckpointID
+	// WaitsByKey reports whether only live records wait, each for the expiry of its own key.
+	WaitsByKey() bool
 }
 
 // delaysOf reports whether input before the barrier may have results in a later checkpoint, and

@@ -152,6 +152,7 @@ func (s *Subtask) collect(c *chain, i int) error {
 		}
 		// Overtake has moved the barrier to the front of the channel, so it is the next message.
 		m, _ := in.channel.Receive()
+		c.raised = max(c.raised, m.Barrier.Raised)
 		if _, err := c.arrive(i, m.Barrier); err != nil {
 			return err
 		}

@@ -47,7 +47,8 @@ func setOf(output int) outputSet { return 1 << (output % 64) }
 
 func (s outputSet) has(output int) bool { return s&setOf(output) != 0 }
 
-// markOutputs sets step.outputs. The readers of a step come later in the plan.
+// markOutputs sets step.outputs, without those whose rows never show a part of a change. The readers
+// of a step come later in the plan.
 func markOutputs(s *Subtask) {
 	var reach func(targets []topology.Target) outputSet
 	reach = func(targets []topology.Target) (all outputSet) {
@@ -58,7 +59,10 @@ func markOutputs(s *Subtask) {
 			case topology.ToEdge:
 				all |= reach(s.opts.Plan.Edges[t.Index].Out)
 			default:
-				all |= setOf(t.Index)
+				outputs := s.opts.Plan.Outputs
+				if t.Index >= len(outputs) || !outputs[t.Index].NeverTransient {
+					all |= setOf(t.Index)
+				}
 			}
 		}
 		return all
@@ -80,7 +84,9 @@ func noteWaiting(s *Subtask, c *chain, i int) {
 
 	st := &s.steps[i]
 	c.raised = max(c.raised, st.raised)
-	if st.awaitsTTL || st.awaitsTable || st.firstDue != 0 && isDueBy(st.firstDue, c.raised) {
+	sorter, sorts := st.timed.(ttlSorter)
+	waitsWhole := sorts && s.opts.Plan.Steps[i].KeepsChangesWhole && sorter.WaitsByKey()
+	if st.awaitsTTL && !waitsWhole || st.awaitsTable || st.firstDue != 0 && isDueBy(st.firstDue, c.raised) {
 		c.waiting |= st.outputs
 	}
 }

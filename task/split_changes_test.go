@@ -5,7 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirstream/weir/exchange"
 	"github.com/weirstream/weir/internal/contracts/deletion"
+	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -24,5 +26,18 @@ func TestADatabaseWaitsForAPartOfAChangeOnlyIfItsRowsCanBeTransient(t *testing.T
 
 	if !slices.Equal(cp.unsettledTopics, []string{"balances", "sorted"}) || cp.asksToSettle {
 		t.Errorf("the topics %q wait, and the sources pause: %t", cp.unsettledTopics, cp.asksToSettle)
+	}
+}
+
+func TestAnUnalignedBarrierPassesOnTheRaisedTime(t *testing.T) {
+	s := timedSubtask(t, &endlessFanOut{}, mapState{&tableMap{}}, new(time.Unix(100, 0)))
+	c := s.chains[1]
+	if _, err := c.aligner.Overtake(record.Barrier{Checkpoint: 1}); err != nil {
+		t.Fatal(err)
+	}
+	c.inputs[0].channel.Send(exchange.Message{Barrier: record.Barrier{Checkpoint: 1, Raised: 7}})
+
+	if err := s.collect(c, 0); err != nil || c.raised != 7 {
+		t.Errorf("the raised time is %d, with the error %v", c.raised, err)
 	}
 }

@@ -221,7 +221,7 @@ func (j job) lastRows() map[string]int {
 }
 
 func TestRowsWaitForATTLForHalfAMinute(t *testing.T) {
-	j := startSplitTransfer(t, "INSERT INTO totals SELECT id, balance FROM balances")
+	j := startSplitTransfer(t, "INSERT INTO totals SELECT 1, SUM(balance) FROM balances")
 	before := len(j.Output("totals"))
 	j.Wait(29 * time.Second)
 	j.commit()

@@ -20,6 +20,15 @@ func (p *planner) markNettedOutputs() {
 	}
 }
 
+// markWholeChanges finds the steps in which a live record can wait without holding any output.
+func (p *planner) markWholeChanges() {
+	splitting := netting.Splitting(p.graph, p.plan.Shortcuts())
+	for i := range p.plan.Steps {
+		st := &p.plan.Steps[i]
+		st.KeepsChangesWhole = st.Owner.Kind == dag.OperatorOwner && !splitting[st.Owner.Name]
+	}
+}
+
 // markNetted makes o hold all rows if its topic gets net changes, and otherwise at most some of them.
 // An output for a database also announces each held tombstone at once, because a constraint may need
 // that order.
@@ -32,6 +41,7 @@ func (p *planner) markNetted(o *physical.Output) {
 	writesEach := !o.NetsAtOutput && anyWriter(func(k *dag.SinkNode) bool { return !p.netted.Nets(k) })
 	// No sink writes a dead-letter topic, or the topic of a removed sink (Former).
 	o.Netted = !o.DeadLetter && !o.Former && !writesEach
+	o.NeverTransient = o.Netted && netting.NeverTransient(p.graph, o.Topic)
 	o.MergedByTime = !o.Netted && anyWriter(func(k *dag.SinkNode) bool { return p.netted.Merged[k.Name] })
 	o.Tombstones = p.netted.HoldOf(p.graph, o.Topic)
 	o.Announces = netting.FeedsDatabase(p.graph, o.Topic)

@@ -95,6 +95,7 @@ func (p *planner) layOut() {
 	p.describeFailedRows()
 	p.keepCausesApart()
 	p.markNettedOutputs()
+	p.markWholeChanges()
 	p.markMergeableOutputs()
 	p.reportErrorsOfHistories()
 	if p.graph.LacksSecrets {

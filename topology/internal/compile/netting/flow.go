@@ -71,10 +71,7 @@ func flowsOf(g *dag.Graph) map[string]flow {
 	}
 
 	for i := range g.Operators {
-		s := operator{OperatorNode: &g.Operators[i], graph: g, in: flow{copied: true}}
-		for _, name := range s.Inputs() {
-			s.addInput(flows[name])
-		}
+		s := operatorIn(g, i, flows)
 		flows[s.Name] = s.results()
 	}
 	return flows
@@ -88,6 +85,15 @@ type operator struct {
 	in    flow
 	// rejoins is true if a topic feeds several of the inputs.
 	rejoins bool
+}
+
+// operatorIn returns operator i of g. flows must have its inputs.
+func operatorIn(g *dag.Graph, i int, flows map[string]flow) operator {
+	o := operator{OperatorNode: &g.Operators[i], graph: g, in: flow{copied: true}}
+	for _, name := range o.Inputs() {
+		o.addInput(flows[name])
+	}
+	return o
 }
 
 // addInput merges the flow of one more input into o.in.

@@ -172,6 +172,8 @@ type Step struct {
 	// Partial is true if the step's input may lack fields that a source has skipped because nothing
 	// reads them. Such a record must be completed (Gated.Complete) before it becomes a dead letter.
 	Partial bool
+	// KeepsChangesWhole is true if no row can show a part of an input record while one key waits here.
+	KeepsChangesWhole bool
 	// Combiner is true if the step pre-aggregates the input of the step that it leads to.
 	Combiner bool
 	// Backfill is set for a table whose stored rows go to new or changed readers.
@@ -309,6 +311,8 @@ type Output struct {
 	// Netted is true if all sinks of the topic write only the last change of a key in each
 	// checkpoint.
 	Netted bool
+	// NeverTransient is true for a netted output whose rows cannot show a part of a change.
+	NeverTransient bool
 	// NetsAtOutput is true for a netted output that gets every update, and must itself find the last
 	// one of each key.
 	NetsAtOutput bool

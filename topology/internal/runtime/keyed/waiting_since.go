@@ -71,6 +71,12 @@ func (m *barrierMarks) pass(n record.CheckpointID, least int64) record.Checkpoin
 	return m.list[0].checkpoint
 }
 
+// WaitsByKey reports whether only live records wait, each for the expiry of its own key.
+func (o *Operator) WaitsByKey() bool {
+	b := o.backlog
+	return !b.isEmpty() && !b.carrying && b.waiting.first > max(b.end, unplaced) && b.waiting.others == record.NoTime
+}
+
 // WaitingSince must be called at each barrier n. It returns the earliest barrier at which one of
 // the records that now wait for a TTL was already queued. It returns 0 if none waits.
 func (o *Operator) WaitingSince(n record.CheckpointID) record.CheckpointID {
