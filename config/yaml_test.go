@@ -61,7 +61,7 @@ func TestMergeKeysAndExtensions(t *testing.T) {
 	c := parse(t, text)
 	got, want := c.Spec.Operators[0].Arg("map").Items, spectest.Pairs("a", "1", "c", "3", "d", "5", "b", "6", "x-id", "7")
 	if !reflect.DeepEqual(got, want) || c.Checkpoint.Keep != 7 {
-		t.Errorf("got %s", got)
+		t.Errorf("got %v", got)
 	}
 	schema := pipelineSchema(t)
 	if err := againstSchema(schema, []byte(text)); err != nil {

@@ -269,11 +269,11 @@ func (h *heldOutput) pass(s *Subtask, c *chain) (more bool, err error) {
 	return false, h.finish(s, c)
 }
 
-// judge sets the verdict of the barrier that is passing c. If the log stays, that ends the work.
+// weigh returns the verdict of the barrier that is passing c, except for the field writing.
 //
 // Only the end of unfinished work is certain to come. So after maxHold, an output no longer waits
 // for records in the state of a step, and holds no more than its memory takes.
-func (h *heldOutput) judge(s *Subtask, c *chain) error {
+func (h *heldOutput) weigh(s *Subtask, c *chain) verdict {
 	now, waits := s.opts.Now(), c.waiting.has(h.index)
 	v := verdict{
 		checkpoint: c.passing.id, incomplete: c.unsettled || waits, raised: c.raised,
@@ -283,7 +283,12 @@ func (h *heldOutput) judge(s *Subtask, c *chain) error {
 	v.holds = v.incomplete && !v.overdue || c.unsettled && !h.log.hasBlocks()
 	// A record that waits in state needs further input, which a pause would keep from it.
 	v.asksToSettle = c.unsettled && (!waits || v.overdue)
+	return v
+}
 
+// judge sets the verdict of the barrier that is passing c. If the log stays, that ends the work.
+func (h *heldOutput) judge(s *Subtask, c *chain) error {
+	v := h.weigh(s, c)
 	inDoubt := h.planned.Netted || h.overflowed || h.log.hasDueBy(v.raised)
 	v.writing = !h.log.isEmpty() && !(v.holds && inDoubt)
 	h.verdict = v

@@ -22,8 +22,8 @@ func TestAWindowOnProcTimeCountsADelayedRecordWhenItArrives(t *testing.T) {
 	job, err := offline.Start(o)
 	must(t, err)
 
-	for _, second := range []time.Duration{10, 150, 30, 250} {
-		at := hour.Add(second * time.Second).UnixMilli()
+	for _, second := range []int{10, 150, 30, 250} {
+		at := hour.Add(time.Duration(second) * time.Second).UnixMilli()
 		_, err := job.Append("orders", record.Record{Value: []byte(`{"n":1}`), Timestamp: at})
 		must(t, err)
 	}

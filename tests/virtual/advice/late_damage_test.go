@@ -187,9 +187,9 @@ func TestADeduplicationInYAMLThatMayDropANewRecordIsDamage(t *testing.T) {
 	for name, clock := range clocks {
 		t.Run(name, func(t *testing.T) {
 			asUser(t, func(u *user) {
-				send := func(seconds ...time.Duration) {
+				send := func(seconds ...int) {
 					for _, second := range seconds {
-						at := virtual.Start.Add(second*time.Second - time.Hour)
+						at := virtual.Start.Add(time.Duration(second)*time.Second - time.Hour)
 						r := kafkatest.Record{Value: fmt.Appendf(nil, `{"customer":"ann","at":%d}`, at.Unix())}
 						if clock == "" {
 							r.Time = at

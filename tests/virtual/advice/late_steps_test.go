@@ -106,8 +106,8 @@ func TestAWindowOnACastKafkaTimestampHasLateRecords(t *testing.T) {
 	testrun.Slow(t)
 	asUser(t, func(u *user) {
 		u.sumByMinute("written TIMESTAMP_LTZ(3) METADATA FROM 'timestamp', ts AS CAST(written AS TIMESTAMP_LTZ(3))")
-		for _, second := range []time.Duration{10, 140, 50, 200} {
-			at := virtual.Start.Add(second*time.Second - time.Hour)
+		for _, second := range []int{10, 140, 50, 200} {
+			at := virtual.Start.Add(time.Duration(second)*time.Second - time.Hour)
 			u.kafka.Produce("orders", kafkatest.Record{Value: []byte(`{"customer":"ann","amount":1}`), Time: at})
 		}
 		u.job = u.start(runJob)

@@ -77,11 +77,11 @@ func (b *Blueprint) Repeatable(operator string) bool {
 	return slices.Contains(b.repeatable.Operators, operator)
 }
 
-// Rereadable reports whether the new graph g may read records of a source a second time. before
+// Rereadable reports whether the new graph g may read records of a source a second time. b
 // describes the pipeline that has read them first. The source must be a stream with the same event
 // time in both.
-func (before *Blueprint) Rereadable(g *dag.Graph, source string) bool {
-	was, had := before.repeatable.Sources[source]
+func (b *Blueprint) Rereadable(g *dag.Graph, source string) bool {
+	was, had := b.repeatable.Sources[source]
 	is, has := streamClocks(g)[source]
 	// A nil clock is a stream without event time, which matches only another such stream.
 	if was == nil || is == nil {

@@ -86,7 +86,7 @@ func (q *query) lostState(list decision.List) string {
 		}
 		// The restore would have to process stored data again: it would send on the records that wait
 		// in the step's state (Forwards), or scan a table for the step (BackfillOf).
-		if t.Actions.Forwards() || decision.List(list[i:i+1]).Backfill() != nil {
+		if t.Actions.Forwards() || list[i:i+1].Backfill() != nil {
 			return fmt.Sprintf("the stored records of %s would have to be processed again", q.subject(t.Name()))
 		}
 	}
