@@ -11,7 +11,9 @@ import (
 	"testing"
 )
 
-const loweringPackage = "./sql/lower"
+// loweringPackage is a path in the tree of the newest release, as are the imports of the test that
+// coverLowering adds to it.
+const loweringPackage = "./internal/sql/lower"
 
 // writesPipeline matches the calls with which the lowering writes a step or one of its keys.
 var writesPipeline = regexp.MustCompile(`\.(operator|stateful|add|apply|put|set[A-Za-z]*)\(`)

@@ -5,7 +5,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/weirstream/weir/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
 // TestScripts lowers the files in its arguments. It runs in the package of a release, for coverage.
