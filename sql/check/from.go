@@ -3,8 +3,10 @@ package check
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/internal/facts/types"
+	"github.com/weirstream/weir/sql/check/calls"
 	"github.com/weirstream/weir/sql/check/clause"
 	"github.com/weirstream/weir/sql/check/patterns"
 	"github.com/weirstream/weir/sql/check/ranks"
@@ -82,7 +84,7 @@ func joinedInput(c *checker, q clause.Context, def *syntax.Join) *clause.Input {
 // on to this query.
 func (c *checker) single(q clause.Context, f *syntax.From) *clause.Input {
 	if f.Recognize != nil {
-		return patterns.Check(c.Builder, q, f, ranks.Complete(c.Builder, c.tables.ScanOf(c.relation(q.Name, f))))
+		return patterns.Check(c.Builder, q, f, c.wholeRows(q.Name, f))
 	}
 	r, where := c.relation(q.Name, f), q.Where
 	// The rows of a filesystem or jdbc table never change, so ScanOf turns them into a stream. Only
@@ -125,10 +127,17 @@ func (c *checker) relation(name string, f *syntax.From) *relation.Relation {
 		return setOperation{c, f.SetOp}.check(name, f.Union)
 	case f.Values != nil:
 		return setOperation{checker: c}.values(name, f.Values)
+	case f.Call != nil:
+		return calls.Check(c.Builder, name+"-"+cmp.Or(f.Alias.Text, strings.ToLower(f.Call.Name.Text)), f.Call, c.wholeRows)
 	case f.Query != nil:
 		return ranks.Limited(c.Builder, c.block(name+"-"+cmp.Or(f.Alias.Text, "from"), f.Query))
 	}
 	return inWantedForm(c, c.lookup(f.Table))
+}
+
+// wholeRows is relation for a reader that cannot continue an unfinished subquery.
+func (c *checker) wholeRows(name string, f *syntax.From) *relation.Relation {
+	return ranks.Complete(c.Builder, c.tables.ScanOf(c.relation(name, f)))
 }
 
 // union merges the branches of the set operation op. Each branch is named after its input.

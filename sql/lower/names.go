@@ -71,6 +71,8 @@ func clauseOf(r *relation.Relation) string {
 		return "ranking"
 	case r.Over != nil:
 		return "OVER"
+	case r.Call != nil:
+		return r.Call.Function
 	case r.Recognize != nil:
 		return "MATCH_RECOGNIZE"
 	case r.WindowRows != nil:

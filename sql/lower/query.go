@@ -24,6 +24,8 @@ func (l *lowering) relation(r *relation.Relation) stream {
 	case done:
 	case r.Table != nil:
 		out = l.source(r)
+	case r.Call != nil:
+		out = l.tableCall(r)
 	case r.Recognize != nil:
 		out = l.recognize(r)
 	case r.WindowRows != nil:

@@ -11,8 +11,8 @@ import (
 )
 
 // Relation is a table or the result of a query. It has one of Table, Query, Union, Join, Rank,
-// Over, Unnest, Recognize and WindowRows, or none for the single row that a query without FROM
-// reads.
+// Over, Unnest, Recognize, WindowRows and Call, or none for the single row that a query without
+// FROM reads.
 type Relation struct {
 	// Name is that of the source, or the beginning of the names of the operators.
 	Name    string
@@ -31,6 +31,8 @@ type Relation struct {
 	// WindowRows is set for a SESSION, or a window over a table, whose rows are emitted one by one
 	// with the bounds of their window, instead of being aggregated.
 	WindowRows *WindowRows
+	// Call is set for the call of a function whose arguments are tables.
+	Call *Call
 
 	Table  *tabledef.Table
 	Query  *Query
@@ -74,6 +76,8 @@ func (r *Relation) Inputs() []*Relation {
 	switch {
 	case r.Query != nil:
 		return []*Relation{r.Query.Input}
+	case r.Call != nil:
+		return r.Call.Inputs
 	case r.Recognize != nil:
 		return []*Relation{r.Recognize.Input}
 	case r.WindowRows != nil:

@@ -165,10 +165,11 @@ type Item struct {
 	Alias Name
 }
 
-// From is the input of a query: Table, Query, Union, Join or Unnest.
+// From is the input of a query: Table, Query, Union, Join, Call or Unnest.
 type From struct {
 	Join *Join
-	// Unnest is the argument of UNNEST, or the call of a table function.
+	Call *TableCall
+	// Unnest is the argument of UNNEST, or the call of a table function on the values of a row.
 	// Ordinality is true for WITH ORDINALITY.
 	Unnest     *Expr
 	Ordinality bool

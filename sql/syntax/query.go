@@ -119,8 +119,7 @@ func (p *parser) alias() Name {
 }
 
 // aliased reads one input of FROM with its alias. The input is UNNEST, a window function, a table
-// function within TABLE(...), a table or a subquery. FOR SYSTEM_TIME AS OF may stand before the
-// alias or after it.
+// function, a table or a subquery. FOR SYSTEM_TIME AS OF may stand before the alias or after it.
 func (p *parser) aliased() *From {
 	f := &From{}
 	isFunction := p.accept("TABLE (")
@@ -132,6 +131,11 @@ func (p *parser) aliased() *From {
 		f.Ordinality = p.accept("WITH ORDINALITY")
 	case p.is("TUMBLE ("), p.is("HOP ("), p.is("CUMULATE ("), p.is("SESSION ("):
 		p.window(f)
+		if isFunction {
+			p.expect(")")
+		}
+	case p.atTableCall():
+		f.Call = p.tableCall()
 		if isFunction {
 			p.expect(")")
 		}

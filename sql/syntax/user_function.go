@@ -10,6 +10,8 @@ import (
 type Function struct {
 	Name   Name
 	Params []types.Member
+	// TableParams names the Params that are declared as TABLE. Those have no type.
+	TableParams []string
 	// Returns is an ARRAY of ROW if Table is true.
 	Returns types.Type
 	Table   bool
@@ -19,6 +21,9 @@ type Function struct {
 }
 
 func (*Function) statement() {}
+
+// TakesTables reports whether f is called with tables as its arguments; see TableCall.
+func (f *Function) TakesTables() bool { return f.TableParams != nil }
 
 // createFunction reads what follows CREATE FUNCTION. The user's function takes precedence over a
 // built-in one of the same name. Otherwise a later release that adds such a built-in function would

@@ -1,0 +1,8 @@
+package lower
+
+import "github.com/weirstream/weir/sql/relation"
+
+// tableCall writes the call of a function whose arguments are tables.
+func (l *lowering) tableCall(r *relation.Relation) stream {
+	return l.relation(r.Call.Inputs[0])
+}
