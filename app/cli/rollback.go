@@ -78,7 +78,7 @@ func (c *rollbackCommand) run(ctx context.Context) (any, error) {
 	}
 	if len(r.Refusals) > 0 {
 		refusal := r.Refusals[0]
-		if r.IsToEarlierRelease() {
+		if r.ToEarlierRelease {
 			refusal = withBareConsent(refusal)
 		}
 		return r, c.withRemedy(ctx, r, &refusedStartError{"savepoint " + r.Savepoint.Name, refusal})
@@ -130,6 +130,10 @@ func (c *rollbackCommand) carryOut(ctx context.Context, r *upgrade.Rollback) err
 	if r.Stage == upgrade.Manual {
 		return &upgrade.RefusedError{Reason: "nothing is changed: follow the steps above"}
 	}
+	awaitsStart := len(c.roll) == 0 && r.AwaitsStart(ctx)
+	if awaitsStart {
+		c.unreachable = nil // nothing is watched
+	}
 	if err := cmp.Or(c.unreachable, r.CheckConsent()); err != nil {
 		return c.withRemedy(ctx, r, err)
 	}
@@ -137,6 +141,10 @@ func (c *rollbackCommand) carryOut(ctx context.Context, r *upgrade.Rollback) err
 		if err := c.request(ctx, r); err != nil {
 			return err
 		}
+	}
+	if awaitsStart {
+		render.StartOldBinary(c.text, commandLine(sameJob(c.cmd, c.file)))
+		return nil
 	}
 	prompt := rollPrompt("old")
 	if r.Unchanged() {

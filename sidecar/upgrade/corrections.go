@@ -133,6 +133,8 @@ func (r *Rollback) previewCorrections(ctx context.Context) {
 		switch {
 		case o.Kept:
 			o.Rewritten, o.Delivered, o.AppendedTo = false, false, ""
+		case at >= 0 && r.Stage == Manual:
+			o.Uncorrected = "a start with --from-savepoint deletes no row"
 		case at >= 0:
 			c := &corrections[at]
 			c.Denied = c.Skipped == "" && r.job.mayNotRead(ctx, c.Topic)

@@ -26,7 +26,7 @@ const (
 	// Planned means that no request is pending.
 	Planned Stage = "planned"
 	// Manual means that no request can be used, and the administrator must restore the savepoint.
-	// Either the old binary does not support rollback requests, or its revision is not recorded.
+	// The old binary is from before the last release, or its revision is not recorded.
 	Manual Stage = "manual"
 	// Requested means that a request is pending.
 	Requested Stage = "requested"
@@ -42,6 +42,12 @@ type Rollback struct {
 	Stage     Stage              `json:"stage"`
 	To        checkpoint.Release `json:"to"`
 	Savepoint *Savepoint         `json:"savepoint"`
+	// ToEarlierRelease is true if the binary of an earlier release is to restore the savepoint.
+	ToEarlierRelease bool `json:"to_earlier_release,omitempty"`
+	// IsUnrecognized is true if the savepoint may be that of another pipeline; see chooseChange.
+	IsUnrecognized bool `json:"unrecognized,omitempty"`
+	// Alternatives are the other savepoints of the same pipeline, newest first.
+	Alternatives []Alternative `json:"alternatives,omitempty"`
 	// Expires is the end of the pending request.
 	Expires time.Time `json:"expires,omitzero"`
 	// Until is the last checkpoint whose results are written twice. Inputs has the offsets that are
@@ -76,7 +82,9 @@ type Rollback struct {
 	// Refusals are the errors with which the job would stop at the savepoint.
 	Refusals []error `json:"-"`
 
-	job       *Job
+	job *Job
+	// revision is the one that this binary gives to the old pipeline.
+	revision  string
 	upgrade   *checkpoint.Upgrade
 	saved     *checkpoint.Saved
 	last      *checkpoint.Manifest
@@ -97,22 +105,14 @@ func (j *Job) PlanRollback(ctx context.Context, o RollbackOptions) (r *Rollback,
 		return nil, err
 	}
 	r = &Rollback{Job: j.Settings.Job, Stage: Planned, Calls: callsOf(j.Settings.Graph), job: j, options: o}
-	if r.upgrade, err = j.changeToUndo(ctx, o.Savepoint); err != nil {
+	if err := r.chooseChange(ctx); err != nil {
 		return nil, err
 	}
 	if r.saved, err = j.savepointBefore(ctx, r.upgrade); err != nil {
 		return nil, err
 	}
-	r.To, r.Savepoint, r.InFlight = r.upgrade.From, savepointOf(r.saved), countInFlight(r.saved.InFlight)
-	// If the pipeline has changed, its revision identifies the old instances, so the version of
-	// their binary does not matter.
-	switch r.To.Revision {
-	case "":
-		r.Stage = Manual
-	case r.upgrade.To.Revision: // only the version tells the old instances from the new ones
-	default:
-		r.To.Version = ""
-	}
+	r.Savepoint, r.InFlight = savepointOf(r.saved), countInFlight(r.saved.InFlight)
+	r.address(ctx)
 	if err := r.refresh(ctx); err != nil || r.Stage == Restored {
 		return r, err
 	}
@@ -229,7 +229,7 @@ func (r *Rollback) preview(ctx context.Context) (err error) {
 	if err := j.firstGone(r.Inputs); err != nil {
 		r.Refusals = append(r.Refusals, err)
 	}
-	if r.last.Repair != nil && stored.IsOutdated(stored.Savepoint{Saved: r.saved}) {
+	if r.last.Repair != nil && r.ToEarlierRelease {
 		r.Refusals = append(r.Refusals, errors.New("the earlier release cannot read the checkpoints of a repair; "+
 			"wait until the repair has ended"))
 	}
@@ -242,7 +242,7 @@ func (r *Rollback) preview(ctx context.Context) (err error) {
 	}
 	// The savepoint has an earlier plan version, and the last checkpoint has the current one. The
 	// old binary cannot read that checkpoint.
-	if stored.IsOutdated(stored.Savepoint{Saved: r.saved}) && !stored.IsOutdated(stored.Checkpoint{Manifest: r.last}) {
+	if r.ToEarlierRelease && !stored.IsOutdated(stored.Checkpoint{Manifest: r.last}) {
 		err = errConverted
 	}
 	r.CanContinue = err == nil
@@ -253,11 +253,6 @@ func (r *Rollback) preview(ctx context.Context) (err error) {
 		r.Names = forward.Names
 	}
 	return nil
-}
-
-// IsToEarlierRelease reports whether a release with an earlier plan version wrote the savepoint.
-func (r *Rollback) IsToEarlierRelease() bool {
-	return stored.IsOutdated(stored.Savepoint{Saved: r.saved})
 }
 
 // warningsOf returns the warnings among changes. The first recomputation becomes a warning too,
@@ -346,6 +341,16 @@ func (r *Rollback) countInstances(ctx context.Context) {
 // back without a restart.
 func (r *Rollback) Unchanged() bool {
 	return r.To.Version == "" && r.last.Written != nil && r.last.Written.Revision == r.To.Revision
+}
+
+// AwaitsStart reports whether the user has stopped the job in order to start the earlier release, after an
+// upgrade without weir upgrade. There is no roll to watch then.
+func (r *Rollback) AwaitsStart(ctx context.Context) bool {
+	if r.Stage == Restored || !r.ToEarlierRelease || r.upgrade.From.Revision != "" {
+		return false
+	}
+	s, _ := r.job.status(ctx)
+	return s == nil
 }
 
 // Await returns when the job has committed a checkpoint that comes from the savepoint, and every

@@ -92,9 +92,9 @@ func (r *Rollback) keptBy(ctx context.Context, id string) []string {
 func (r *Rollback) dropUnkeepable(ctx context.Context, job *repair.Job) error {
 	from, to := r.upgrade.From.Version, r.upgrade.To.Version
 	// The older binary may be unable to read the state that a kept query has in the last
-	// checkpoint.
+	// checkpoint, and that state may not fit the savepoint's.
 	if to != "" && from != to || stored.IsOutdated(stored.Savepoint{Saved: r.saved}) {
-		r.selection.GiveUp("the rollback returns to another release of Weir", r.selection.Keep...)
+		r.selection.GiveUp("the savepoint is from another release of Weir", r.selection.Keep...)
 	}
 
 	for len(r.selection.Keep) > 0 {

@@ -3,6 +3,7 @@ package render
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -39,9 +40,9 @@ func savepointText(s *upgrade.Savepoint) string {
 
 // RollbackPlan says what a rollback would write twice.
 func RollbackPlan(w io.Writer, r *upgrade.Rollback) error {
-	fmt.Fprintf(w,
-		"Rollback of job %s to %s and %s.\n\nThis input is processed again, and its appended results are written twice:\n\n",
-		r.Job, r.To, savepointText(r.Savepoint))
+	fmt.Fprintf(w, "Rollback of job %s to %s and %s.\n", r.Job, r.To, savepointText(r.Savepoint))
+	chosenSavepoint(w, r)
+	fmt.Fprint(w, "\nThis input is processed again, and its appended results are written twice:\n\n")
 	if err := Table(w, repeatedInputRows(r, true)); err != nil {
 		return err
 	}
@@ -75,6 +76,31 @@ func RollbackPlan(w io.Writer, r *upgrade.Rollback) error {
 			"so rolling it out alone is no way back:\n  %s\n", r.WhyNot)
 	}
 	return nil
+}
+
+// chosenSavepoint says which binary restores the savepoint, and which others the user could choose.
+func chosenSavepoint(w io.Writer, r *upgrade.Rollback) {
+	switch {
+	case r.ToEarlierRelease:
+		fmt.Fprintln(w, "This returns to the earlier release of Weir, so the instances need its binary.")
+	case slices.ContainsFunc(r.Alternatives, func(a upgrade.Alternative) bool { return a.ToEarlierRelease }):
+		fmt.Fprintln(w, "The instances keep this release of Weir. The earlier one cannot carry out this rollback.")
+	}
+	if r.IsUnrecognized {
+		fmt.Fprintln(w, "This release cannot tell whether the job ran this file at that savepoint. Make sure that it did.")
+	}
+	if len(r.Alternatives) > 0 {
+		fmt.Fprintln(w, "The job also ran this file before other changes. To undo one of those, add:")
+	}
+	for _, a := range r.Alternatives {
+		fmt.Fprintln(w, " ", a)
+	}
+}
+
+// StartOldBinary prints the last step of a rollback that is requested for a stopped job.
+func StartOldBinary(w io.Writer, job string) {
+	fmt.Fprintf(w, "No instance answers. Start every instance with the old binary, which needs no flags:\n"+
+		"  weir run %s\nRun this command again to follow the corrections.\n", job)
 }
 
 // repeatedInputRows lists the offsets of each partition that a rollback reads again. If the
@@ -163,9 +189,8 @@ func repeatedInFlight(w io.Writer, r *upgrade.Rollback) {
 	}
 }
 
-// ManualRollback prints the steps of a rollback by hand. They are needed if the revision of the old
-// binary is not recorded, because a rollback request cannot address that binary. job is the
-// pipeline file with its flags, quoted for a shell.
+// ManualRollback prints the steps of a rollback by hand. They are needed if a rollback request
+// cannot address the old binary. job is the pipeline file with its flags, quoted for a shell.
 func ManualRollback(w io.Writer, r *upgrade.Rollback, job string) {
 	fmt.Fprint(w, strings.Join([]string{
 		"",
@@ -176,6 +201,9 @@ func ManualRollback(w io.Writer, r *upgrade.Rollback, job string) {
 		fmt.Sprintf("     weir run %s --from-savepoint=%s --replay=%d", job, r.Savepoint.Name, r.Until),
 		"",
 	}, "\n"))
+	if slices.ContainsFunc(r.Outputs, func(o upgrade.Output) bool { return o.Uncorrected != "" }) {
+		fmt.Fprintf(w, "4. Correct the upsert topics, with the old binary too:\n     weir rebuild %s\n", job)
+	}
 	// An instance that is killed can leave manifests that were never committed. The old binary
 	// reads them when it starts, and stops if it does not know their version. The user needs
 	// further steps only if there are any.

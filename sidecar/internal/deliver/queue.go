@@ -230,16 +230,16 @@ func (j *joint) mayRead(q *queue) bool {
 	return j.usedBytes() < j.maxBytes
 }
 
-// usedBytes returns the memory of the queues. Stuck partitions may keep theirs indefinitely, so they
-// count for at most half of the limit. The caller holds the lock.
-func (j *joint) usedBytes() int {
-	var moving, stuck int
+// usedBytes returns the memory of the queues. Stuck partitions may keep theirs indefinitely, so it counts
+// half. The others then always have room, and all together never exceed twice the limit. The caller holds
+// the lock.
+func (j *joint) usedBytes() (bytes int) {
 	for _, q := range j.queues {
 		if q.isStuck() {
-			stuck += q.bytes
+			bytes += q.bytes / 2
 		} else {
-			moving += q.bytes
+			bytes += q.bytes
 		}
 	}
-	return moving + min(stuck, j.maxBytes/2)
+	return bytes
 }

@@ -136,32 +136,37 @@ func (u *upserts) systems(b *testing.B) []system {
 }
 
 // BenchmarkUpsertsInTheServer gives the limit for BenchmarkUpserts. The database makes up the same rows
-// by itself, with a connection for each partition.
+// by itself. A table that gets whole checkpoints has one connection, and others have one for each partition.
 func BenchmarkUpsertsInTheServer(b *testing.B) {
-	const batch = 10_000 * upsertPartitions
+	db := postgrestest.Start(b)
+	for _, connections := range []int{1, upsertPartitions} {
+		b.Run(fmt.Sprint("connections=", connections), func(b *testing.B) {
+			db.Query(upsertTable)
+			upsertInTheServer(b, db, connections)
+			upsertInTheServer(b, db, connections)
+			for b.Loop() {
+				upsertInTheServer(b, db, connections)
+			}
+			b.ReportMetric(float64(b.N*upsertRows)/b.Elapsed().Seconds(), "rows/s")
+		})
+	}
+}
+
+func upsertInTheServer(b *testing.B, db *postgrestest.Server, connections int) {
 	const upsert = `INSERT INTO upserts SELECT id, 'customer-' || id, 1 FROM generate_series(%d, %d, %d) AS id
 		ON CONFLICT (id) DO UPDATE SET customer = excluded.customer, round = excluded.round`
-	db := postgrestest.Start(b)
-	db.Query(upsertTable)
-	round := func() {
-		var partitions errgroup.Group
-		for p := range upsertPartitions {
-			conn := db.Connect()
-			partitions.Go(func() (err error) {
-				for from := p; from < upsertRows && err == nil; from += batch {
-					err = conn.Exec(b.Context(), fmt.Sprintf(upsert, from, from+batch-1, upsertPartitions)).Close()
-				}
-				return err
-			})
-		}
-		check(b, partitions.Wait())
+	batch := 10_000 * connections
+	var writers errgroup.Group
+	for first := range connections {
+		conn := db.Connect()
+		writers.Go(func() (err error) {
+			for from := first; from < upsertRows && err == nil; from += batch {
+				err = conn.Exec(b.Context(), fmt.Sprintf(upsert, from, from+batch-1, connections)).Close()
+			}
+			return err
+		})
 	}
-	round()
-	round()
-	for b.Loop() {
-		round()
-	}
-	b.ReportMetric(float64(b.N*upsertRows)/b.Elapsed().Seconds(), "rows/s")
+	check(b, writers.Wait())
 }
 
 type upserts struct {

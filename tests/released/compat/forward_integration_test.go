@@ -52,12 +52,18 @@ func (j *job) wayBack(current *tree) string {
 	return decode[upgrade.Rollback](j.t, out).Savepoint.Name
 }
 
-// rollbackFlags returns the flags of weir run that weir rollback prints if it cannot store a request.
+// rollbackFlags returns the flags of weir run that restore the savepoint of the upgrade without a request.
 func (j *job) rollbackFlags(current *tree) []string {
-	steps := string(current.run(j.t, "rollback", j.file, "--dry-run"))
-	_, rest, found := strings.Cut(steps, fmt.Sprintf("weir run %s ", j.file))
+	plan := decode[upgrade.Rollback](j.t, current.run(j.t, "rollback", j.file, "--dry-run", "--output=json"))
+	return []string{"--from-savepoint=" + plan.Savepoint.Name, fmt.Sprint("--replay=", plan.Until)}
+}
+
+// prepareReturn runs weir rollback for a stopped job, and returns the flags that it prints for the old binary.
+func (j *job) prepareReturn(current *tree) []string {
+	steps, err := output("", current.weir, "rollback", j.file, "--yes")
+	_, rest, found := strings.Cut(string(steps), "weir run "+j.file)
 	if !found {
-		j.t.Fatalf("weir rollback prints no command line:\n%s", steps)
+		j.t.Fatalf("weir rollback prints no command line: %v\n%s", err, steps)
 	}
 	flags, _, _ := strings.Cut(rest, "\n")
 	return strings.Fields(flags)

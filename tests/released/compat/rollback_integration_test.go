@@ -106,7 +106,7 @@ func testWayBack(t *testing.T, r *release) {
 		t.Error("weir plan announces a second conversion")
 	}
 
-	j.start(released, j.listen, nil, j.rollbackFlags(current)...)
+	j.start(released, j.listen, nil, j.prepareReturn(current)...)
 	load.awaitReplay(j, 300)
 }
 
@@ -131,11 +131,12 @@ func testUncommitted(t *testing.T, r *release) {
 
 	j.killAt(current, failpoint.ManifestWritten)
 	current.run(t, "txn", "abort", j.file, "--yes")
-	if steps := string(current.run(t, "rollback", j.file, "--dry-run")); !strings.Contains(steps, "manifest.json") {
+	steps := string(current.run(t, "rollback", j.file, "--dry-run"))
+	if r != newest && !strings.Contains(steps, "manifest.json") {
 		t.Errorf("weir rollback does not list the manifest:\n%s", steps)
 	}
 
-	flags := j.rollbackFlags(current)
+	flags := j.prepareReturn(current)
 	if r == first {
 		_, err := output("", released.weir, append([]string{"run", j.file}, flags...)...)
 		if err == nil || !strings.Contains(err.Error(), "unknown version") {
