@@ -8,7 +8,7 @@
   </parent>
   <artifactId>flink</artifactId>
   <properties>
-    <flink.version>2.2.1</flink.version>
+    <flink.version>2.3.0</flink.version>
   </properties>
   <dependencies>
     <dependency>
