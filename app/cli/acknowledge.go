@@ -158,7 +158,7 @@ func (a *acknowledgeCommand) write(report acknowledgeReport) error {
 func differencesOf(outcomes []verification.Outcome) (list damage.List) {
 	for _, o := range outcomes {
 		if len(o.Differing) > 0 {
-			text := "weir verify has found wrong rows in " + strings.Join(o.Differing, " and ")
+			text := "weir verify has found " + verification.Findings(o)
 			list = append(list, damage.Entry{ID: o.ID(), Time: o.Time, Text: text})
 		}
 	}

@@ -161,6 +161,8 @@ const (
 	exitDiffers
 	// exitUnchecked: weir verify has found no difference, but could not check everything.
 	exitUnchecked
+	// exitInDoubt: weir verify has found rows that differ, and a possible cause for each that is no error.
+	exitInDoubt
 )
 
 // usageError is a wrong command line.

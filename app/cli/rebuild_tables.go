@@ -40,10 +40,10 @@ type rebuildReport struct {
 // leaves a table alone unless all its rows are computed again. A changed pipeline may not fit its
 // tables before the roll, so a dry run and --request-only then compare none.
 func (c *rebuildCommand) withTables(ctx context.Context, r *upgrade.Rebuild) (any, error) {
-	var repaired []string
+	var repaired []verification.Output
 	for _, topic := range r.Corrected {
 		if topic.Left == 0 {
-			repaired = append(repaired, (&verification.Output{Kind: verification.Topic, Name: topic.Topic}).Label())
+			repaired = append(repaired, verification.Output{Kind: verification.Topic, Name: topic.Topic})
 		}
 	}
 	isIncluded := func(topic string) bool {
@@ -95,17 +95,22 @@ func (c *rebuildCommand) runOnTables(ctx context.Context) (any, error) {
 		fmt.Fprintln(c.text, dryRunEnd)
 	}
 	// The tables are all that this command is for.
-	isIncomplete := func(t verification.Output) bool { return len(t.Unchecked) > 0 }
-	if i := slices.IndexFunc(tables, isIncomplete); i >= 0 && err == nil {
-		err = &upgrade.RefusedError{Reason: "not all rows of " + tables[i].Label() + " were compared"}
+	for _, t := range tables {
+		switch {
+		case err != nil:
+		case len(t.Unchecked) > 0:
+			err = &upgrade.RefusedError{Reason: "not all rows of " + t.Label() + " were compared"}
+		case !c.dryRun && t.Doubted()+t.Merged > 0:
+			err = &upgrade.RefusedError{Reason: "no repair can correct some rows of " + t.Label()}
+		}
 	}
 	return map[string]any{"job": r.Job, "tables": tables}, err
 }
 
 // repairTables repairs the upserted tables whose topics are included, and shows the result. It
-// then takes them, and the outputs with the labels in repaired, off the differences in the status.
+// then takes them, and the outputs in repaired, off the differences in the status.
 func (c *rebuildCommand) repairTables(
-	ctx context.Context, isIncluded func(topic string) bool, repaired []string,
+	ctx context.Context, isIncluded func(topic string) bool, repaired []verification.Output,
 ) ([]verification.Output, error) {
 	isRepaired := func(s *topology.SinkNode) bool { return upsertsRows(s) && isIncluded(s.Topic) }
 	tables, err := c.compareTables(ctx, isRepaired, tablecheck.Options{Patience: tablePatience, Repair: !c.dryRun})
@@ -120,11 +125,18 @@ func (c *rebuildCommand) repairTables(
 
 	var left []string
 	for _, t := range tables {
-		switch hasRefused := t.Repair != nil && t.Repair.Refused > 0; {
-		case hasRefused && c.failsAtRefusal(t.Topic):
-			left = append(left, fmt.Sprintf("%d rows of %s", t.Repair.Refused, t.Label()))
-		case !hasRefused && len(t.Unchecked) == 0 && t.Foreign == 0:
-			repaired = append(repaired, t.Label())
+		r := t.Repair
+		if r == nil {
+			continue
+		}
+		if r.Refused > 0 && c.failsAtRefusal(t.Topic) {
+			left = append(left, fmt.Sprintf("refused %d rows of %s", r.Refused, t.Label()))
+		}
+		if r.Altered > 0 && !c.requestOnly {
+			left = append(left, fmt.Sprintf("changed %d repaired rows of %s again", r.Altered, t.Label()))
+		}
+		if r.Refused+r.Altered+t.Doubted()+t.Merged == 0 {
+			repaired = append(repaired, t)
 		}
 	}
 	c.storeOutcomes(ctx, func(earlier []verification.Outcome) []verification.Outcome {
@@ -134,7 +146,7 @@ func (c *rebuildCommand) repairTables(
 	if err := render.RepairedTables(c.text, tables); err != nil || len(left) == 0 {
 		return tables, err
 	}
-	return tables, &upgrade.RefusedError{Reason: "the database has refused " + strings.Join(left, " and ") +
+	return tables, &upgrade.RefusedError{Reason: "the database has " + strings.Join(left, " and ") +
 		"; fix the cause, and run the command with " + tablesOnlyFlag}
 }
 

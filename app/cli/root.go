@@ -27,7 +27,7 @@ A read_committed consumer sees the effect of each record exactly once, also afte
 
 Exit status: 0 success, 1 failed at run time, 2 wrong command line or configuration, 3 stopped because an
 administrator must decide how to continue, 4 stopped as asked, but without a last checkpoint.
-weir verify also has the statuses 5 and 6.`,
+weir verify also has the statuses 5, 6 and 7.`,
 		Example: `  weir init job.sql
   weir validate job.sql
   weir playground job.sql`,

@@ -30,6 +30,8 @@ type verifyCommand struct {
 	// wait is how long a table may take to catch up with its topic.
 	wait                          time.Duration
 	ignoreForeign, allowUnchecked bool
+	// allowedDoubts names the outputs whose rows in doubt count as not checked.
+	allowedDoubts []string
 	// lateTopics are the topics whose rows lack late records, and lateBy is the --count-late for them.
 	lateTopics []string
 	lateBy     time.Duration
@@ -58,7 +60,8 @@ command lists what it could not check, such as appended records, and stores its 
 
 The replay needs the memory of one instance, and disk space for the whole state. --tables-only needs no replay.
 
-Exit status: 0 all rows are right, 5 rows differ, 6 no row differs but some were not checked.`,
+Exit status: 0 all rows are right, 5 rows are wrong, 6 no row differs but some were not checked,
+7 rows differ but are in doubt, because a cause such as timing can explain them.`,
 		Example: `  weir verify job.sql
   weir verify job.sql --tables-only --output json`,
 		Args: arguments(cobra.MaximumNArgs(1)),
@@ -74,11 +77,12 @@ Exit status: 0 all rows are right, 5 rows differ, 6 no row differs but some were
 	f.BoolVar(&c.tablesOnly, "tables-only", false, "only compare the database tables with their topics")
 	f.StringSliceVar(&c.options.Accepted, "accept", nil, acceptCalls+" lets the replay call services and databases; "+
 		"late takes rows without their late records as right; "+
-		strings.Join(verifyConsents[2:], ", ")+" report the differences that may have this cause")
+		strings.Join(verifyConsents[2:], ", ")+" rule out this cause of doubt")
 	f.Var(duration.NewFlag(&c.wait, tablePatience), "wait", "time allowed for a table to catch up with its topic")
 	countLateFlag(f, &c.options.CountLate)
 	f.BoolVar(&c.ignoreForeign, "ignore-foreign", false, "do not report the rows of a table whose keys its topic lacks")
 	f.BoolVar(&c.allowUnchecked, "allow-unchecked", false, "exit with status 0 instead of 6")
+	f.StringSliceVar(&c.allowedDoubts, "allow-doubt", nil, "topics or tables whose rows in doubt count as not checked")
 	c.output = outputFlag(c.cmd, "text", "json")
 	return c.cmd
 }
@@ -121,7 +125,9 @@ func (c *verifyCommand) runE(cmd *cobra.Command, args []string) error {
 
 // compare checks all outputs, and finds the command that repairs their differences.
 func (c *verifyCommand) compare(ctx context.Context) (_ *verification.Report, err error) {
-	report := &verification.Report{Job: c.conf.Job, Began: time.Now().UTC(), TablesOnly: c.tablesOnly}
+	report := &verification.Report{
+		Job: c.conf.Job, Began: time.Now().UTC(), TablesOnly: c.tablesOnly, IgnoresForeign: c.ignoreForeign,
+	}
 	if !c.tablesOnly {
 		if c.job.Catalog, err = openCatalogFor(c.conf, false); err == nil {
 			defer c.job.Catalog.Close()
@@ -149,6 +155,11 @@ func (c *verifyCommand) compare(ctx context.Context) (_ *verification.Report, er
 		report.Outputs = append(report.Outputs, otherDestinations(c.conf.Graph)...)
 	}
 
+	for i := range report.Outputs {
+		if o := &report.Outputs[i]; slices.Contains(c.allowedDoubts, o.Name) {
+			o.AllowDoubts()
+		}
+	}
 	report.Conclude()
 	if !c.lacksState {
 		c.adviseRepair(ctx, report)
@@ -180,6 +191,9 @@ func (c *verifyCommand) verdictOf(r *verification.Report) error {
 	case r.Verdict == verification.Differs:
 		outputs := strings.Join(r.Labels(verification.Differs), " and ")
 		return verdictError{fmt.Errorf("rows differ in %s", outputs), exitDiffers}
+	case r.Verdict == verification.InDoubt:
+		outputs := strings.Join(r.Labels(verification.InDoubt), " and ")
+		return verdictError{fmt.Errorf("rows differ in %s, and may be wrong", outputs), exitInDoubt}
 	case r.Verdict == verification.Unchecked && !c.allowUnchecked:
 		return verdictError{errors.New("no difference was found, but not all results were checked"), exitUnchecked}
 	}

@@ -73,7 +73,7 @@ func (c *verifyCommand) compareTopics(ctx context.Context) ([]verification.Outpu
 func topicOutput(d *upgrade.Difference) verification.Output {
 	o := verification.Output{
 		Kind: verification.Topic, Name: d.Topic, Missing: d.Added, Extra: d.Deleted, Different: d.Changed,
-		Unchecked: d.Shortfalls,
+		Unchecked: d.Shortfalls, Compared: d.Compared,
 	}
 	for _, e := range d.Examples {
 		fault := verification.Different
@@ -85,9 +85,7 @@ func topicOutput(d *upgrade.Difference) verification.Output {
 		example := verification.Example{Fault: fault, Key: e.Key, Actual: e.Before, Expected: e.After}
 		o.Examples = append(o.Examples, example)
 	}
-	if len(d.Doubts) > 0 {
-		o.Doubt(d.Doubts[0])
-	}
+	o.DoubtAll(d.Doubts)
 	if d.Unproven != "" {
 		o.Doubt(d.Unproven)
 	}

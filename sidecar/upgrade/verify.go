@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/base/sleep"
 	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/internal/report/verification"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/revision"
 	"github.com/weirstream/weir/sidecar/internal/state/repair"
@@ -267,18 +268,22 @@ func (r *Rebuild) qualify(d *Difference, last *checkpoint.Manifest) {
 
 	d.LateBy = r.lateBy(d.Topic)
 	if !isSettled(last, d.Topic) {
-		d.Doubts = append(d.Doubts, "the job has held results back at each checkpoint, so they may be on their way")
+		addDoubt(d, "the job has held results back at each checkpoint, so they may be on their way")
 	}
 	for _, risk := range r.risksOf(d.Topic) {
 		switch {
 		case risk.Kind == repair.LostHistory:
 			d.Shortfalls = append(d.Shortfalls, risk.Text)
-			d.Doubts = append(d.Doubts, "input is missing")
+			addDoubt(d, "input is missing")
 		case !risk.AcceptedBy(r.request):
-			d.Doubts = append(d.Doubts, "the replay may have other results than the job (--accept="+risk.Kind+
-				" reports them anyway): "+risk.Text)
+			addDoubt(d, "the replay may have other results than the job (--accept="+risk.Kind+
+				" rules that out): "+risk.Text)
 		}
 	}
+}
+
+func addDoubt(d *Difference, because string, faults ...verification.Fault) {
+	d.Doubts = append(d.Doubts, verification.Doubt{Because: because, Faults: faults})
 }
 
 // risksOf returns the risks by which the replay can give a topic other rows than the job should have.

@@ -3,6 +3,7 @@ package render
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/weirstream/weir/internal/report/jobstatus"
@@ -40,18 +41,22 @@ func Comparisons(w io.Writer, outputs []verification.Output) error {
 	}
 
 	rows := [][]string{{"OUTPUT", "COMPARED WITH", "RESULT", "MISSING", "EXTRA", "DIFFERENT"}}
+	hasRepeated := slices.ContainsFunc(outputs, func(o verification.Output) bool { return o.Repeated > 0 })
+	if hasRepeated {
+		rows[0] = append(rows[0], "REPEATED")
+	}
 	for _, o := range outputs {
 		row := []string{
 			o.Label(), "its query", strings.ReplaceAll(string(o.Verdict), "_", " "),
-			fmt.Sprint(o.Missing), fmt.Sprint(o.Extra), fmt.Sprint(o.Different),
+			fmt.Sprint(o.Missing), fmt.Sprint(o.Extra), fmt.Sprint(o.Different), fmt.Sprint(o.Repeated),
 		}
 		if o.Topic != "" {
 			row[1] = "topic " + o.Topic
 		}
 		if o.Verdict == verification.Unchecked {
-			copy(row[3:], []string{"-", "-", "-"})
+			copy(row[3:], []string{"-", "-", "-", "-"})
 		}
-		rows = append(rows, row)
+		rows = append(rows, row[:len(rows[0])])
 	}
 	fmt.Fprintln(w)
 	if err := Table(w, rows); err != nil {
@@ -70,7 +75,11 @@ func examples(w io.Writer, o *verification.Output) {
 		fmt.Fprintf(w, "\nExamples from %s:\n", o.Label())
 	}
 	for _, e := range o.Examples {
-		fmt.Fprintf(w, "  %s: key %s\n", e.Fault, e.Key)
+		if e.Key == "" {
+			fmt.Fprintf(w, "  %s:\n", e.Fault)
+		} else {
+			fmt.Fprintf(w, "  %s: key %s\n", e.Fault, e.Key)
+		}
 		if e.Actual != nil {
 			fmt.Fprintf(w, "    is:        %s\n", *e.Actual)
 		}
@@ -87,10 +96,18 @@ func remarks(w io.Writer, o *verification.Output) {
 		lines = append(lines, fmt.Sprintf("foreign rows: %d. The topic has no record of their keys, so no repair "+
 			"deletes them. If another program writes them, give weir verify the flag --ignore-foreign", o.Foreign))
 	}
+	if o.Merged > 0 {
+		lines = append(lines, fmt.Sprintf("merged rows: %d. The table takes their keys for those of other rows, so no "+
+			"repair can restore them. Give the key columns types that keep the keys apart, or let the query give each "+
+			"key one form, as with LOWER or TRIM, and rebuild", o.Merged))
+	}
 	if o.Changing > 0 {
 		lines = append(lines, fmt.Sprintf("rows left out because a newer result is on its way: %d", o.Changing))
 	}
 	lines = append(lines, o.Notes...)
+	if len(o.Doubts) > 0 {
+		lines = append(lines, o.Amount(o.Doubted())+" in doubt, because "+strings.Join(o.Doubts, "; and because "))
+	}
 	for _, reason := range o.Unchecked {
 		lines = append(lines, "not checked: "+reason)
 	}
@@ -123,10 +140,12 @@ func RepairedTables(w io.Writer, tables []verification.Output) error {
 	}
 
 	for _, t := range tables {
-		if t.Repair != nil && t.Repair.Refused > 0 {
-			t.Notes = []string{"first refusal: " + t.Repair.FirstRefusal}
-		} else {
-			t.Notes = nil
+		t.Notes = nil
+		if r := t.Repair; r != nil && r.Refused > 0 {
+			t.Notes = append(t.Notes, "first refusal: "+r.FirstRefusal)
+		}
+		if r := t.Repair; r != nil && r.Altered > 0 {
+			t.Notes = append(t.Notes, t.Amount(r.Altered)+" still wrong after the repair: "+r.FirstAlteration)
 		}
 		remarks(w, &t)
 	}
@@ -139,10 +158,10 @@ func verifications(line func(name, format string, args ...any), s jobstatus.Stat
 		text := "all results were right"
 		switch {
 		case len(o.Differing) > 0:
-			text = "rows differed in " + strings.Join(o.Differing, ", ")
+			text = differences(&o)
 		case len(o.Accepted) > 0:
 			text = "differences were accepted in " + strings.Join(o.Accepted, ", ")
-		case o.Verdict == verification.Differs:
+		case o.Verdict == verification.Differs, o.Verdict == verification.InDoubt:
 			text = "rows differed, and were repaired since"
 		case o.Verdict == verification.Unchecked:
 			text = "no difference was found"
@@ -159,4 +178,20 @@ func verifications(line func(name, format string, args ...any), s jobstatus.Stat
 		}
 		line("verified", "%s ago%s: %s", age(s, o.Time), scope, text)
 	}
+}
+
+// differences names the outputs that still differ. One that the run has not checked has differed in
+// an earlier run.
+func differences(o *verification.Outcome) string {
+	var labels []string
+	for _, label := range o.Differing {
+		switch {
+		case slices.Contains(o.Unchecked, label):
+			label += " (in an earlier run)"
+		case slices.Contains(o.InDoubt, label):
+			label += " (in doubt)"
+		}
+		labels = append(labels, label)
+	}
+	return "rows differed in " + strings.Join(labels, ", ")
 }

@@ -126,13 +126,13 @@ rebuild:
   timeoutSeconds: 3600
 
 # CronJobs that run weir verify. Their pods have the labels and annotations of upgradeCheck. A Job
-# fails if rows differ, and weir status shows the last outcome.
+# fails if rows differ, even if they are in doubt, and weir status shows the last outcome.
 verify:
   # For the whole check, such as "0 3 * * *". It replays the input, and keeps the state in an emptyDir.
   schedule: ""
   # For the check of the database tables alone, which needs no replay.
   tablesSchedule: ""
-  # Further flags of weir verify, such as --ignore-foreign.
+  # Further flags of weir verify, such as --ignore-foreign or --allow-doubt=TOPIC.
   args: []
   timeoutSeconds: 3600
 

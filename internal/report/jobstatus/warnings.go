@@ -82,15 +82,14 @@ func operationWarnings(s *Status) (texts []string) {
 	if p := s.SavepointSchedule; p != nil && p.Error != "" {
 		texts = append(texts, "A scheduled savepoint has failed: "+p.Error)
 	}
-	if differing := verification.StillDiffering(s.Verifications); len(differing) > 0 {
+	if findings := verification.Findings(s.Verifications...); findings != "" {
 		var ids []string
 		for _, o := range s.Verifications {
 			if len(o.Differing) > 0 {
 				ids = append(ids, o.ID())
 			}
 		}
-		texts = append(texts, "weir verify has found wrong rows in "+strings.Join(differing, " and ")+
-			". Run it again to see them, and the command that repairs them. "+
+		texts = append(texts, "weir verify has found "+findings+". Run it again to see them, and what you can do. "+
 			"To accept them, run weir acknowledge FILE "+strings.Join(ids, " "))
 	}
 	for _, t := range s.Throttles {

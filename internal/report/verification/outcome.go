@@ -2,6 +2,7 @@ package verification
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/weirstream/weir/internal/formats/digest"
@@ -13,10 +14,16 @@ type Outcome struct {
 	Time       time.Time `json:"time"`
 	TablesOnly bool      `json:"tables_only,omitempty"`
 	Verdict    Verdict   `json:"verdict"`
-	// Differing and Unchecked name the outputs with these verdicts, as in "topic totals". An output
-	// leaves Differing once it is repaired, or a later run finds no difference in it.
+	// Differing names the outputs with the verdict Differs or InDoubt, as in "topic totals". An output
+	// leaves it once it is repaired, or a later run finds no difference in it.
 	Differing []string `json:"differing,omitempty"`
+	// InDoubt and Unchecked name the outputs with these verdicts.
+	InDoubt   []string `json:"in_doubt,omitempty"`
 	Unchecked []string `json:"not_checked,omitempty"`
+	// Partial names those of Differing in which some rows could not be compared.
+	Partial []string `json:"partial,omitempty"`
+	// IgnoresForeign is true if the run has not reported foreign rows.
+	IgnoresForeign bool `json:"ignores_foreign,omitempty"`
 	// Accepted names the outputs that have left Differing through weir acknowledge.
 	Accepted []string `json:"accepted,omitempty"`
 }
@@ -44,34 +51,91 @@ func Accept(outcomes []Outcome, ids []string) []Outcome {
 // and that of a later run on the tables alone. Frequent runs on the tables thus hide neither the
 // age of the complete one, nor its differences.
 //
-// An output that has differed still counts as differing if r could not check it.
+// An output that has differed still counts as differing if r has compared less of it.
 func Add(earlier []Outcome, r *Report) []Outcome {
 	latest := Outcome{
-		Time: r.Began, TablesOnly: r.TablesOnly, Verdict: r.Verdict,
-		Differing: r.Labels(Differs), Unchecked: r.Labels(Unchecked),
+		Time: r.Began, TablesOnly: r.TablesOnly, Verdict: r.Verdict, IgnoresForeign: r.IgnoresForeign,
+		InDoubt: r.Labels(InDoubt), Unchecked: r.Labels(Unchecked),
 	}
-	for _, label := range StillDiffering(earlier) {
-		if slices.Contains(latest.Unchecked, label) {
-			latest.Differing = append(latest.Differing, label)
+	latest.Differing = slices.Concat(r.Labels(Differs), latest.InDoubt)
+	earlier = without(earlier, r.Outputs, func(was *Outcome, o *Output) bool {
+		return o.Verdict == Right || o.Verdict == Unchecked && o.Compared && slices.Contains(was.Partial, o.Label())
+	})
+	for i := range r.Outputs {
+		switch o := &r.Outputs[i]; {
+		case o.Verdict == Unchecked:
+			latest.inherit(earlier, o.Label())
+		case len(o.Unchecked) > 0:
+			latest.Partial = append(latest.Partial, o.Label())
 		}
 	}
 	if !r.TablesOnly {
 		return []Outcome{latest}
 	}
-
-	complete := slices.DeleteFunc(Repaired(earlier, r.Labels(Right)), func(o Outcome) bool { return o.TablesOnly })
-	return append(complete, latest)
+	return append(slices.DeleteFunc(earlier, func(o Outcome) bool { return o.TablesOnly }), latest)
 }
 
-// Repaired returns a copy of outcomes in which the outputs with the given labels no longer differ.
-func Repaired(outcomes []Outcome, labels []string) []Outcome {
+// inherit takes over the difference that an earlier run has found in an output, if there is one.
+func (o *Outcome) inherit(earlier []Outcome, label string) {
+	for _, was := range slices.Backward(earlier) {
+		if !slices.Contains(was.Differing, label) {
+			continue
+		}
+		o.Differing = append(o.Differing, label)
+		if slices.Contains(was.InDoubt, label) {
+			o.InDoubt = append(o.InDoubt, label)
+		}
+		if slices.Contains(was.Partial, label) {
+			o.Partial = append(o.Partial, label)
+		}
+		return
+	}
+}
+
+// Repaired returns a copy of outcomes in which the given outputs no longer differ. Each must have no
+// differing row left, except for foreign ones.
+func Repaired(outcomes []Outcome, outputs []Output) []Outcome {
+	return without(outcomes, outputs, func(was *Outcome, o *Output) bool {
+		// A repair that could not compare all rows may have missed those that the run has found.
+		hasChanged := o.Repair != nil && o.Repair.Written+o.Repair.Deleted > 0
+		coversRun := len(o.Unchecked) == 0 || o.Compared && (hasChanged || slices.Contains(was.Partial, o.Label()))
+		return coversRun && (o.Foreign == 0 || was.IgnoresForeign)
+	})
+}
+
+// without returns a copy of outcomes in which the outputs for which isRight is true no longer differ.
+func without(outcomes []Outcome, outputs []Output, isRight func(*Outcome, *Output) bool) []Outcome {
 	outcomes = slices.Clone(outcomes)
-	isRepaired := func(label string) bool { return slices.Contains(labels, label) }
 	for i := range outcomes {
-		o := &outcomes[i]
-		o.Differing = slices.DeleteFunc(slices.Clone(o.Differing), isRepaired)
+		was := &outcomes[i]
+		was.Differing = slices.DeleteFunc(slices.Clone(was.Differing), func(label string) bool {
+			return slices.ContainsFunc(outputs, func(o Output) bool { return o.Label() == label && isRight(was, &o) })
+		})
 	}
 	return outcomes
+}
+
+// Findings describes the outputs that still differ, as in "wrong rows in topic totals", or returns "".
+func Findings(outcomes ...Outcome) string {
+	var wrong, doubted, parts []string
+	for _, label := range StillDiffering(outcomes) {
+		isWrong := func(o Outcome) bool {
+			return slices.Contains(o.Differing, label) && !slices.Contains(o.InDoubt, label)
+		}
+		if slices.ContainsFunc(outcomes, isWrong) {
+			wrong = append(wrong, label)
+		} else {
+			doubted = append(doubted, label)
+		}
+	}
+
+	if len(wrong) > 0 {
+		parts = append(parts, "wrong rows in "+strings.Join(wrong, " and "))
+	}
+	if len(doubted) > 0 {
+		parts = append(parts, "rows that may be wrong in "+strings.Join(doubted, " and "))
+	}
+	return strings.Join(parts, ", and ")
 }
 
 // StillDiffering returns the sorted labels of the outputs that differ in any of the outcomes.

@@ -36,6 +36,14 @@ func add(t *testing.T, notes Notes, tablesOnly bool, outputs ...string) []verifi
 			o.Count(verification.Missing)
 		case "unchecked":
 			o.Skip("no reason")
+		case "doubted":
+			o.CountInDoubt(verification.Missing, "no reason")
+		case "partly_differs":
+			o.Count(verification.Missing)
+			fallthrough
+		case "partly_equal":
+			o.Skip("no reason")
+			o.Compared = true
 		}
 		r.Outputs = append(r.Outputs, o)
 	}
@@ -61,6 +69,9 @@ func TestADifferenceLastsUntilARunFindsItsOutputRight(t *testing.T) {
 		{true, []string{"table a right"}, "2 [topic a]"},
 		{false, []string{"topic a unchecked", "table a right"}, "1 [topic a]"},
 		{false, []string{"topic a right", "table a right"}, "1 []"},
+		{false, []string{"topic a doubted", "table a partly_differs"}, "1 [table a topic a]"},
+		{false, []string{"topic a partly_equal", "table a unchecked"}, "1 [table a topic a]"},
+		{true, []string{"table a partly_equal"}, "2 [topic a]"},
 	} {
 		outcomes := add(t, notes, step.tablesOnly, step.outputs...)
 		if got := fmt.Sprint(len(outcomes), " ", verification.StillDiffering(outcomes)); got != step.want {
@@ -80,6 +91,22 @@ func TestTheStoredFormat(t *testing.T) {
 		t.Errorf("got %v", outcomes)
 	}
 	if got := notes["outcomes-1"]; got != strings.TrimSpace(string(golden)) {
+		t.Errorf("got %s", got)
+	}
+}
+
+func TestTheStoredFormatOfDoubts(t *testing.T) {
+	golden, err := os.ReadFile("testdata/outcomes-1-doubts.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	notes := memoryNotes{}
+	outcomes := add(t, notes, false, "topic totals doubted", "table totals partly_differs")
+	if got := notes["outcomes-1"]; got != strings.TrimSpace(string(golden)) {
+		t.Errorf("got %s", got)
+	}
+	const want = "wrong rows in table totals, and rows that may be wrong in topic totals"
+	if got := verification.Findings(outcomes...); got != want {
 		t.Errorf("got %s", got)
 	}
 }

@@ -204,7 +204,7 @@ func TestOnlyAReloadDeletesTheRowsThatASnapshotLacks(t *testing.T) {
 	for _, flag := range []string{"", " --in-job"} {
 		withStock(t, func(j *stockJob) {
 			j.send("first 2", "last 3")
-			j.expect(statusUnchecked, "verify", "4 rows differ, but topic stock has a new snapshot", "--reload stock")
+			j.expect(statusInDoubt, "verify", "4 rows are in doubt, because topic stock has a new snapshot", "--reload stock")
 			j.expect(statusDiffers, "verify --accept=snapshot", "extra: key")
 			j.expect(0, "rebuild"+flag, "--reload stock")
 			j.awaitRows(1, 2, 3, 4, 5, 6)
@@ -237,7 +237,7 @@ func TestAReloadNeedsNoRecordBeforeTheSnapshot(t *testing.T) {
 		j.broker.trim("stock", 50)
 		j.expect(statusRefused, "rebuild --reload stock", "neither a truncate nor a new snapshot")
 		j.send("first 2", "last 3")
-		j.follow(j.expect(statusUnchecked, "verify", "4 rows differ"))
+		j.follow(j.expect(statusInDoubt, "verify", "4 rows are in doubt"))
 		j.awaitRows(2, 3)
 		j.expect(0, "verify")
 
@@ -283,7 +283,7 @@ func TestARecreatedTopicOfPlainRowsIsReloadedOnceItIsRead(t *testing.T) {
 		j.expect(statusRefused, "rebuild --reload stock --dry-run", "the job has not read that far yet")
 
 		j.start()
-		j.follow(j.expect(statusUnchecked, "verify", "3 rows differ"))
+		j.follow(j.expect(statusInDoubt, "verify", "3 rows are in doubt"))
 		j.awaitRows(1, 2, 3, 7)
 		j.expect(0, "verify")
 	})
@@ -298,7 +298,7 @@ func TestFlattenedRowsWithMarksShowASnapshot(t *testing.T) {
 		j.send("u 1", "first 2", "true 3")
 		j.expect(statusRefused, "rebuild --reload stock", "the last row of the snapshot has not arrived")
 		j.send("last 4", "c 8")
-		j.follow(j.expect(statusUnchecked, "verify", "3 rows differ, but topic stock has a new snapshot"))
+		j.follow(j.expect(statusInDoubt, "verify", "3 rows are in doubt, because topic stock has a new snapshot"))
 		j.awaitRows(2, 3, 4, 8)
 		j.expect(0, "verify")
 

@@ -39,6 +39,7 @@ func (d *deployment) status(ctx context.Context, i *instance) (jobstatus.Status,
 func (l *life) awaitHealthy() {
 	l.t.Helper()
 	l.followWarnings()
+	l.acceptDoubts()
 	l.acknowledge()
 	began := time.Now()
 	for _, i := range l.job.instances {

@@ -7,14 +7,15 @@ import (
 )
 
 // The exit statuses of weir verify, besides 0.
-const statusDiffers, statusUnchecked = 5, 6
+const statusDiffers, statusUnchecked, statusInDoubt = 5, 6, 7
 
 // verdicts is the reply of weir verify.
 type verdicts struct {
 	Outputs []struct {
 		Kind, Name, Verdict       string
 		Missing, Extra, Different int
-		Unchecked                 []string `json:"not_checked_because"`
+		Unchecked                 []string       `json:"not_checked_because"`
+		InDoubt                   map[string]int `json:"in_doubt"`
 	}
 	RepairCommand string `json:"repair_command"`
 }
@@ -65,7 +66,7 @@ func (l *life) checkVerdicts(flags ...string) (reply verdicts) {
 	}
 	calls := l.callees.calls.Load()
 	command := l.job.command(l.script, args...)
-	if status := command.Wait(); !slices.Contains([]int{0, statusDiffers, statusUnchecked}, status) {
+	if status := command.Wait(); !slices.Contains([]int{0, statusDiffers, statusUnchecked, statusInDoubt}, status) {
 		l.t.Fatalf("weir verify has ended with status %d:\n%s", status, command.Stderr.Tail())
 	}
 	if l.callees.calls.Load() != calls {
@@ -83,11 +84,28 @@ func (l *life) checkVerdicts(flags ...string) (reply verdicts) {
 		if len(got.Unchecked) > 0 {
 			least = 1
 		}
-		if n := got.Missing + got.Extra + got.Different; n < least || n > most {
+		n := got.Missing + got.Extra + got.Different
+		certain := n - got.InDoubt["missing"] - got.InDoubt["extra"] - got.InDoubt["different"]
+		if n < least || certain > most {
 			l.t.Fatalf("weir verify reports %+v, but %d to %d rows are wrong", got, least, most)
 		}
 	}
 	return reply
+}
+
+// acceptDoubts acknowledges the rows in doubt that weir verify has found, as the status advises.
+func (l *life) acceptDoubts() {
+	var listed struct{ Remaining []struct{ ID, Text string } }
+	acknowledge := func(ids ...string) {
+		args := slices.Concat([]string{"acknowledge", "--output=json"}, ids, []string{"--file"})
+		l.decode(l.job.weir(l.job.instances[0], l.t.TempDir(), l.script, args...), &listed)
+	}
+	acknowledge()
+	for _, e := range slices.Clone(listed.Remaining) {
+		if strings.HasPrefix(e.Text, "weir verify has found rows that may be wrong") {
+			acknowledge(e.ID)
+		}
+	}
 }
 
 // wrongRows returns the bounds for the number of rows in an output that differ from those of a new job.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/internal/report/verification"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/state/repair"
 )
@@ -30,7 +31,9 @@ type Difference struct {
 	Shortfalls []string  `json:"shortfalls,omitempty"`
 	Examples   []Example `json:"examples,omitempty"`
 	// Doubts say why the counted rows need not be wrong. Only weir verify sets them.
-	Doubts []string `json:"-"`
+	Doubts []verification.Doubt `json:"-"`
+	// Compared is true if the replay was compared with the rows of the topic.
+	Compared bool `json:"-"`
 	// LateBy is 0 unless the query has left out late records. It is then a value of --count-late that
 	// counts them. Only weir verify sets it.
 	LateBy time.Duration `json:"-"`
@@ -166,7 +169,7 @@ func (r *Replay) Compare(ctx context.Context, last *checkpoint.Manifest) (list [
 
 	for _, c := range outcome.Outputs {
 		d := r.outputs.of(c.Topic)
-		d.Shortfalls = repair.Shortfalls(&c)
+		d.Shortfalls, d.Compared = repair.Shortfalls(&c), c.Skipped == "" && !c.Denied
 		if err := r.dropReplaced(ctx, &c, d); err != nil {
 			return nil, fmt.Errorf("reading the newest records of topic %s: %w", c.Topic, err)
 		}

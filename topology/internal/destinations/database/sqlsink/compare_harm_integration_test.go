@@ -74,7 +74,7 @@ func testRepairAfterKeysHaveMoved(t *testing.T, db anyDatabase) {
 		Dir:   t.TempDir(), Repair: true, Progress: func(string) {},
 	}
 	err := old.sink.Compare(t.Context(), &spreadLog{partitions{drivers: []*driver{old, added}}}, o, &result)
-	if err != nil || result.Differing() > 0 || len(result.Unchecked) != 1 {
+	if err != nil || result.Missing != 1 || result.Repairable() {
 		t.Errorf("got %+v and %v", result, err)
 	}
 	wantRows(t, db, "SELECT * FROM t", "1|10")

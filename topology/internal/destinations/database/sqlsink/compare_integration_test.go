@@ -335,7 +335,9 @@ func testLimitsOfAComparison(t *testing.T, db anyDatabase) {
 	db.Query("UPDATE t SET n = 9; INSERT INTO weir_offsets SELECT table_name, 'other', " + db.either(
 		"partition, next_offset, leader_epoch, topic_id, relation, partitions",
 		"`partition`, next_offset, leader_epoch, topic_id, partitions") + " FROM weir_offsets")
-	l.wantCounts("unchecked=1")
+	if got := l.wantCounts("different=2"); got.Doubted() != 2 {
+		t.Errorf("got %+v", got)
+	}
 	l.compare(true)
 	wantRows(t, db, "SELECT n FROM t", "9", "9")
 }
