@@ -20,10 +20,15 @@ const (
 	startsOperator = "weir.table_starts"
 	marksOperator  = "weir.read_marks"
 	cutsOperator   = "weir.cuts"
+	// appendedOperator has Written.Appended.
+	appendedOperator = "weir.appended"
 )
 
 // appendLasting appends the handles that m needs.
 func (m *Manifest) appendLasting(states []record.StateHandle) []record.StateHandle {
+	if m.Written != nil && len(m.Written.Appended) > 0 {
+		states = append(states, supplement(appendedOperator, m.Written.Appended))
+	}
 	if len(m.Sinks.Cuts) > 0 {
 		states = append(states, supplement(cutsOperator, m.Sinks.Cuts))
 	}
@@ -62,6 +67,7 @@ func (m *Manifest) unpackLasting() error {
 		m.cutSupplement(marksOperator, &m.Marks),
 		m.cutSupplement(sinksOperator, &m.Sinks),
 		m.cutSupplement(cutsOperator, &m.Sinks.Cuts),
+		m.unpackAppended(),
 	)
 }
 

@@ -56,6 +56,8 @@ type Rebuild struct {
 	// StoredRows lists the tables whose rows are to come from the job's state, even if their topics
 	// seem complete. It only guides the choice of Scope.Tables, and is not stored.
 	StoredRows []string `json:"-"`
+	// Compared lists the append topics that weir verify compares with its replay. It is not stored.
+	Compared []string `json:"-"`
 	// Reloads has the tables that the replay reads from a new start. It needs version 5.
 	Reloads tablestart.Set `json:"reloads,omitempty"`
 }

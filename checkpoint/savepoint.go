@@ -41,7 +41,8 @@ const WrittenSavepointVersion = 7
 // damageSavepointVersion adds the known damage. It is written only if there is some.
 const damageSavepointVersion = 8
 
-// marksSavepointVersion adds the marks of the positions. It is written only if there is one.
+// marksSavepointVersion adds the marks of the positions, and the offsets of append topics. It is
+// written only if there is one of those.
 const marksSavepointVersion = 9
 
 // Savepoint is the state of a job at one committed checkpoint, in a form that depends on no back
@@ -93,6 +94,8 @@ type Savepoint struct {
 	Damage damage.List `json:"damage,omitempty"`
 	// Marks are those of the checkpoint, since version 9.
 	Marks readmark.List `json:"read_marks,omitempty"`
+	// Appended is Written.Appended of the checkpoint, since version 9.
+	Appended []Appended `json:"appended,omitempty"`
 }
 
 // SavedState is the state of one operator.
@@ -113,7 +116,7 @@ type savepointEnvelope struct {
 
 // version returns the oldest version that can hold s.
 func (s *Savepoint) version() int {
-	if len(s.Marks) > 0 {
+	if len(s.Marks) > 0 || len(s.Appended) > 0 {
 		return marksSavepointVersion
 	}
 	if len(s.Damage) > 0 {

@@ -60,6 +60,9 @@ type Written struct {
 	Late *allowance.Allowance `json:"-"`
 	// TableStarts has the tables that were reloaded. A savepoint does not store it.
 	TableStarts tablestart.Set `json:"-"`
+	// Appended has an entry for each topic in Topics that is no upsert topic. A savepoint stores it
+	// as a member of its own.
+	Appended []Appended `json:"-"`
 }
 
 // EventTime tells how a source computes its watermark.

@@ -188,6 +188,9 @@ func standInFor(name string, m *checkpoint.Manifest) *checkpoint.Saved {
 		Name: name, Job: m.Job, Taken: m.Created, Checkpoint: m.Checkpoint, Groups: m.Groups, Plan: []byte(m.Plan),
 		Outputs: m.Outputs, Positions: m.Positions, Cursors: m.Cursors, Written: m.Written,
 	}
+	if m.Written != nil {
+		s.Appended = m.Written.Appended
+	}
 	// Entries is no true count. It only marks the operator as having state.
 	for _, h := range m.States {
 		if (stored.Checkpoint{Manifest: m}).Holds(h.Operator) {

@@ -118,6 +118,9 @@ func (e *export) savepoint(ctx context.Context, name string, ref checkpoint.Ref)
 	if m.Written.HasEnds() {
 		s.Written = m.Written
 	}
+	if m.Written != nil {
+		s.Appended = m.Written.Appended
+	}
 	if err := e.addFiles(ctx, stored.Checkpoint{Manifest: m}, &s); err != nil {
 		return nil, err
 	}

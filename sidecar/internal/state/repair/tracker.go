@@ -173,17 +173,24 @@ func (t *Tracker) at(n record.CheckpointID) summary {
 	return s
 }
 
-// extend returns a copy of w with the writes of the checkpoint: the new end offsets of the upsert
+// extend returns a copy of w with the writes of the checkpoint: the new end offsets of the sinks'
 // topics, and the producer ID that wrote them. Other topics have no end offsets, and are skipped.
 func (all *reports) extend(w checkpoint.Written) *checkpoint.Written {
 	w.Topics = slices.Clone(w.Topics)
 	for i := range w.Topics {
 		w.Topics[i].Ends = slices.Clone(w.Topics[i].Ends)
 	}
+	w.Appended = slices.Clone(w.Appended)
+	for i := range w.Appended {
+		w.Appended[i].Ends = slices.Clone(w.Appended[i].Ends)
+	}
 
 	for _, r := range all.bySubtask {
 		for _, last := range r.Written {
 			ends := w.Topic(last.Topic).Ends
+			if appended := w.AppendedTo(last.Topic); appended != nil {
+				ends = appended.Ends
+			}
 			if int(last.Partition) >= len(ends) {
 				continue
 			}

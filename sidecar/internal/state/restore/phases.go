@@ -247,7 +247,6 @@ func (p *phases) findReplayEnd(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	at.WrittenBefore.History = job.History(own, at.began)
 	at.WrittenBefore.Late = cmp.Or(at.late, repair.AllowanceOf(job.Last.Written))
 	at.WrittenBefore.TableStarts = job.TableStarts(at.began)
 	if at.Repair == nil {

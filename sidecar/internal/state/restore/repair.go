@@ -87,11 +87,14 @@ func describeOutputs(ctx context.Context, job *repair.Job, own string, at *draft
 	}
 
 	written.Former = at.FormerOutputs.topics()
-	job.MarkInherited(ctx, written, repair.Start{
+	start := repair.Start{
 		Savepoint: at.Base.Savepoint, ByFlag: at.FromSavepoint, Began: at.began, Repair: at.Repair,
 		Transitions: at.Transitions,
-	})
-	return written, nil
+	}
+	job.MarkInherited(ctx, written, start)
+	written.History = job.History(own, at.began)
+	written.Appended, err = job.Appended(ctx, written.History, start, at.StartPositions())
+	return written, err
 }
 
 // endAtCut makes the sources stop at the cut, which is the list of offsets at which the replay ends.
