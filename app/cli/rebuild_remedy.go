@@ -130,6 +130,9 @@ func (r *rollCommand) commandFor(command string, flags ...string) string {
 	r.cmd.Flags().Visit(func(f *pflag.Flag) {
 		isReplaced := slices.Contains([]string{"file", "from", "savepoint", "also", "stored-rows", "accept"}, f.Name)
 		isReplaced = isReplaced || slices.Contains(flags, "--"+f.Name)
+		// A repair of the tables alone takes no period.
+		isReplaced = isReplaced || f.Name == "since" &&
+			(slices.Contains(flags, tablesOnlyFlag) || r.cmd.Flags().Changed("tables-only"))
 		if isReplaced || other.Flags().Lookup(f.Name) == nil {
 			return
 		}

@@ -167,7 +167,7 @@ func (c *rebuildCommand) compareTables(
 	conf := c.conf
 	included := func() []*topology.SinkNode {
 		isLeftOut := func(s *topology.SinkNode) bool { return !isIncluded(s) }
-		return slices.DeleteFunc(tablecheck.Sinks(conf.Graph), isLeftOut)
+		return slices.DeleteFunc(o.Sinks(conf.Graph), isLeftOut)
 	}
 	// The graph in c.conf cannot decode records, because loadSchemas has closed its schema lookups.
 	if len(included()) > 0 && conf.Graph.UsesSchemas() {

@@ -20,9 +20,8 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// This file is weir verify. It compares each upsert topic with a replay of the input, which is the
-// dry run of a rebuild (verify_topics.go), and each database table with its topic (package
-// tablecheck).
+// This file is weir verify. It compares each topic with a replay of the input, which is the dry run
+// of a rebuild (verify_topics.go), and each destination with its topic (package tablecheck).
 
 // verifyCommand is one run of weir verify.
 type verifyCommand struct {
@@ -51,18 +50,20 @@ func newVerify() *cobra.Command {
 	c.cmd = &cobra.Command{
 		Use:   "verify FILE",
 		Short: "Check that the results of a job are right",
-		Long: `Computes the results of FILE again from the input, and compares them with each upsert topic.
-It also compares each database table with its topic. It prints the missing, extra and different rows,
-and the command that repairs them.
+		Long: `Computes the results of FILE again from the input, and compares them with each output topic.
+It also compares database tables, files and Iceberg tables with their topics. It prints the missing, extra, repeated
+and different rows. For upserted rows, it also prints the command that repairs them.
 
 The job keeps running, and no result is changed. A row that is still on its way is never reported. The
-command lists what it could not check, such as appended records, and stores its outcome for weir status.
+command lists what it could not check, and stores its outcome for weir status. --since checks only a recent period,
+for a job whose older input or output Kafka has deleted.
 
 The replay needs the memory of one instance, and disk space for the whole state. --tables-only needs no replay.
 
 Exit status: 0 all rows are right, 5 rows are wrong, 6 no row differs but some were not checked,
 7 rows differ but are in doubt, because a cause such as timing can explain them.`,
 		Example: `  weir verify job.sql
+  weir verify job.sql --since 1d
   weir verify job.sql --tables-only --output json`,
 		Args: arguments(cobra.MaximumNArgs(1)),
 		RunE: c.runE,
@@ -79,6 +80,7 @@ Exit status: 0 all rows are right, 5 rows are wrong, 6 no row differs but some w
 		"late takes rows without their late records as right; "+
 		strings.Join(verifyConsents[2:], ", ")+" rule out this cause of doubt")
 	f.Var(duration.NewFlag(&c.wait, tablePatience), "wait", "time allowed for a table to catch up with its topic")
+	f.StringVar(&c.since, "since", "", "check only the results from this time on, such as 2026-01-31 or 1d")
 	countLateFlag(f, &c.options.CountLate)
 	f.BoolVar(&c.ignoreForeign, "ignore-foreign", false, "do not report the rows of a table whose keys its topic lacks")
 	f.BoolVar(&c.allowUnchecked, "allow-unchecked", false, "exit with status 0 instead of 6")
@@ -90,7 +92,8 @@ Exit status: 0 all rows are right, 5 rows are wrong, 6 no row differs but some w
 func (c *verifyCommand) runE(cmd *cobra.Command, args []string) error {
 	ctx, stop := interruptible(cmd.Context())
 	defer stop()
-	err := errors.Join(checkChoices("accept", c.options.Accepted, verifyConsents), checkCountLate(c.options.CountLate))
+	err := errors.Join(checkChoices("accept", c.options.Accepted, verifyConsents), checkCountLate(c.options.CountLate),
+		c.readSince())
 	if err != nil {
 		return usageError{err}
 	}
@@ -127,6 +130,7 @@ func (c *verifyCommand) runE(cmd *cobra.Command, args []string) error {
 func (c *verifyCommand) compare(ctx context.Context) (_ *verification.Report, err error) {
 	report := &verification.Report{
 		Job: c.conf.Job, Began: time.Now().UTC(), TablesOnly: c.tablesOnly, IgnoresForeign: c.ignoreForeign,
+		Since: c.options.Since,
 	}
 	if !c.tablesOnly {
 		if c.job.Catalog, err = openCatalogFor(c.conf, false); err == nil {
@@ -141,7 +145,7 @@ func (c *verifyCommand) compare(ctx context.Context) (_ *verification.Report, er
 	}
 
 	all := func(*topology.SinkNode) bool { return true }
-	tables, err := c.compareTables(ctx, all, tablecheck.Options{Patience: c.wait})
+	tables, err := c.compareTables(ctx, all, c.destinationOptions())
 	if err != nil {
 		return nil, err
 	}
@@ -151,9 +155,6 @@ func (c *verifyCommand) compare(ctx context.Context) (_ *verification.Report, er
 		}
 	}
 	report.Outputs = append(report.Outputs, tables...)
-	if !c.tablesOnly {
-		report.Outputs = append(report.Outputs, otherDestinations(c.conf.Graph)...)
-	}
 
 	for i := range report.Outputs {
 		if o := &report.Outputs[i]; slices.Contains(c.allowedDoubts, o.Name) {
@@ -165,19 +166,6 @@ func (c *verifyCommand) compare(ctx context.Context) (_ *verification.Report, er
 		c.adviseRepair(ctx, report)
 	}
 	return report, nil
-}
-
-// otherDestinations returns the destinations that are no tables, none of which is checked.
-func otherDestinations(g *topology.Graph) (outputs []verification.Output) {
-	tables := tablecheck.Sinks(g)
-	for _, sink := range g.ReadingBack() {
-		if !slices.ContainsFunc(tables, func(t *topology.SinkNode) bool { return t.Name == sink.Name }) {
-			o := verification.Output{Kind: verification.Destination, Name: sink.Name, Topic: sink.Topic}
-			o.Skip("Weir does not read back what it has delivered to files, Iceberg, a service or a program")
-			outputs = append(outputs, o)
-		}
-	}
-	return outputs
 }
 
 // verdictError is a verdict other than verification.Right, with its exit status.

@@ -34,7 +34,9 @@ func (c *verifyCommand) noteLate(o *verification.Output, d *upgrade.Difference) 
 	if d.LateBy == 0 {
 		return
 	}
-	c.lateTopics, c.lateBy = append(c.lateTopics, o.Name), max(c.lateBy, d.LateBy, c.options.CountLate)
+	if !o.Appended { // no rebuild changes appended records
+		c.lateTopics, c.lateBy = append(c.lateTopics, o.Name), max(c.lateBy, d.LateBy, c.options.CountLate)
+	}
 	o.Skip("its rows lack late records; --%s=%s shows those rows, and --accept=late takes them as right",
 		countLate, duration.Format(d.LateBy))
 }

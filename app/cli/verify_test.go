@@ -167,11 +167,11 @@ func TestVerifyDoesNotMissARowThatCompactionRemovesMeanwhile(t *testing.T) {
 func TestVerifySaysWhatItHasNotChecked(t *testing.T) {
 	t.Parallel()
 	r, file := runSums(t, sumOfAll+copySales)
-	r.verify(exitUnchecked, "right 0/0/0, not_checked 0/0/0", file)
-	r.says("v1", []string{"verify", file, "--allow-unchecked"}, exitFine, "its records are appended")
+	r.verify(exitFine, "right 0/0/0, right 0/0/0", file)
 	r.says("v1", []string{"verify", file, "--tables-only"}, exitUsage, "no sink of this pipeline writes a database table")
 
 	r.deleteInput(1)
+	r.says("v1", []string{"verify", file, "--allow-unchecked"}, exitFine, "cannot be computed")
 	report := r.verify(exitUnchecked, "not_checked 0/0/0, not_checked 0/0/0", file)
 	if got := fmt.Sprint(report.Outputs[0].Unchecked); !strings.Contains(got, r.job+"-in") {
 		t.Errorf("the reason %s does not name the input", got)
@@ -216,15 +216,16 @@ func TestVerifyCallsAFunctionOnlyWithConsent(t *testing.T) {
 	r.kafka.CreateExactTopic(r.job+"-plain", 1, "cleanup.policy=compact")
 	file := r.script("CREATE FUNCTION f(n INT) RETURNS INT WITH ('url' = '" + service.URL + "');" +
 		"CREATE TABLE plain WITH ('topic' = '" + r.job + "-plain') LIKE totals;" +
-		strings.Replace(sumOfAll, "SUM(amount)", "SUM(f(amount))", 1) + strings.Replace(sumOfAll, "totals", "plain", 1))
+		strings.Replace(sumOfAll, "SUM(amount)", "SUM(f(amount))", 1) + strings.Replace(sumOfAll, "totals", "plain", 1) +
+		strings.Replace(copySales, "k, id", "k, f(amount)", 1))
 	r.order("a", 1)
 	r.run(file)
 	r.awaitTotals("a=1")
 
 	before := requests.Load()
-	r.verify(exitUnchecked, "not_checked 0/0/0, right 0/0/0", file)
+	r.verify(exitUnchecked, "not_checked 0/0/0, right 0/0/0, not_checked 0/0/0", file)
 	if requests.Load() != before {
 		t.Fatal("the function was called")
 	}
-	r.verify(exitFine, "right 0/0/0, right 0/0/0", file, "--accept=calls")
+	r.verify(exitFine, "right 0/0/0, right 0/0/0, right 0/0/0", file, "--accept=calls")
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/internal/report/verification"
 	"github.com/weirstream/weir/sidecar/upgrade"
-	"github.com/weirstream/weir/topology"
 )
 
 // This file has the part of weir verify that builds on weir rebuild: the dry run that compares the
@@ -17,18 +16,13 @@ import (
 // These are values of --accept.
 const acceptCalls, acceptOtherWriters = "calls", "other-writers"
 
-// sortTopics puts the upsert topics into c.options.Also, and returns an output for each other sink.
+// sortTopics puts the topics of the sinks into c.options.Also, and returns an output for each sink
+// without a fixed topic.
 func (c *verifyCommand) sortTopics() (outputs []verification.Output) {
 	g := c.conf.Graph
 	for _, topic := range g.Outputs(nil) {
-		switch {
-		case g.SinkOf(topic) == nil: // it has dead letters
-		case topology.UseOf(g, topic).Upserts:
+		if g.SinkOf(topic) != nil { // any other has dead letters
 			c.options.Also = append(c.options.Also, topic)
-		default:
-			o := verification.Output{Kind: verification.Topic, Name: topic}
-			o.Skip("its records are appended, and only the rows of an upsert topic can be compared")
-			outputs = append(outputs, o)
 		}
 	}
 	for _, sink := range g.Sinks {
@@ -60,6 +54,9 @@ func (c *verifyCommand) compareTopics(ctx context.Context) ([]verification.Outpu
 	}
 
 	c.differences = r.Differences
+	if r.Savepoint != nil {
+		c.options.From = r.Savepoint.Name
+	}
 	var upserts []verification.Output
 	for i := range r.Differences {
 		o := topicOutput(&r.Differences[i])
@@ -84,6 +81,9 @@ func topicOutput(d *upgrade.Difference) verification.Output {
 		}
 		example := verification.Example{Fault: fault, Key: e.Key, Actual: e.Before, Expected: e.After}
 		o.Examples = append(o.Examples, example)
+	}
+	if d.Appended != nil {
+		o = appendedOutput(d)
 	}
 	o.DoubtAll(d.Doubts)
 	if d.Unproven != "" {
@@ -111,7 +111,11 @@ func (c *verifyCommand) adviseRepair(ctx context.Context, report *verification.R
 	case len(topics) > 0:
 		topics, left := withTopicsOfTables(report, topics)
 		flags := []string{"--also", strings.Join(topics, ",")}
-		consents, risks := c.consentsFor(ctx, upgrade.RebuildOptions{Also: topics, Reload: reloads}, hasExtra)
+		rebuild := upgrade.RebuildOptions{Also: topics, Reload: reloads, Since: c.options.Since, From: c.options.From}
+		if rebuild.From != "" {
+			flags = append(flags, "--from", rebuild.From)
+		}
+		consents, risks := c.consentsFor(ctx, rebuild, hasExtra)
 		if len(reloads) > 0 {
 			flags = append(flags, reloadFlag, strings.Join(reloads, ","))
 			risks = append(risks, "deletes the rows of "+strings.Join(reloads, " and ")+" that the topic has not had "+

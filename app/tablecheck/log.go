@@ -87,7 +87,9 @@ func (l *topicLog) decode(ctx context.Context, records []record.Record) ([]recor
 func recordsOf(fetched []*scan.Record) []record.Record {
 	records := make([]record.Record, len(fetched))
 	for i, r := range fetched {
-		records[i] = record.Record{Offset: r.Offset, Key: r.Key, Value: r.Value}
+		records[i] = record.Record{
+			Partition: r.Partition, Offset: r.Offset, Timestamp: r.Timestamp.UnixMilli(), Key: r.Key, Value: r.Value,
+		}
 		for _, h := range r.Headers {
 			records[i].Headers = append(records[i].Headers, record.Header{Key: []byte(h.Key), Value: h.Value})
 		}

@@ -1,5 +1,6 @@
-// Package tablecheck compares the database tables of a job with their topics, for weir verify, and
-// repairs them, for weir rebuild. It connects each table's sink to Kafka. The sink has the rules.
+// Package tablecheck compares the database tables, files and Iceberg tables of a job with their topics,
+// for weir verify, and repairs the database tables, for weir rebuild. It connects each sink to Kafka.
+// The sink has the rules.
 package tablecheck
 
 import (
@@ -16,7 +17,6 @@ import (
 	"github.com/weirstream/weir/internal/remote/destination"
 	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 	"github.com/weirstream/weir/internal/report/verification"
-	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -28,7 +28,13 @@ type Options struct {
 	// Patience is how long to wait for a table that is behind its topic.
 	Patience time.Duration
 	// Repair also repairs the rows that differ.
-	Repair   bool
+	Repair bool
+	// Since, unless it is zero, is the time from which a destination that appends must have the records.
+	// IgnoresForeign lets it have further rows.
+	Since          time.Time
+	IgnoresForeign bool
+	// Open returns a destination that is no table. If it is nil, only tables are compared.
+	Open     func(*topology.SinkNode) destination.Destination
 	Progress func(line string)
 }
 
@@ -98,14 +104,13 @@ func writable(dir string) string {
 
 func compare(ctx context.Context, client *scan.Client, sink *topology.SinkNode, o Options) verification.Output {
 	target := topology.DestinationOf(sink)
+	if target.Table == nil {
+		return compareOther(ctx, client, sink, o)
+	}
 	empty := verification.Output{Kind: verification.Table, Name: nameOf(target.Table.Table), Topic: sink.Topic}
 	result := empty
 	if target.Table.KeepsRows {
 		result.Skip("the sink leaves existing rows alone, so they need not equal its records")
-		return result
-	}
-	if len(target.Table.Key) == 0 {
-		result.Skip("the sink has no key, and appends its rows")
 		return result
 	}
 
@@ -114,10 +119,7 @@ func compare(ctx context.Context, client *scan.Client, sink *topology.SinkNode, 
 	if err == nil {
 		to := target.Open(destination.Env{Logger: slog.New(slog.DiscardHandler)})
 		defer to.Close()
-		err = to.(sqltable.Comparer).Compare(ctx, log, sqltable.CompareOptions{
-			Topic: record.Position{Topic: sink.Topic, TopicID: log.topic.ID},
-			Dir:   o.Dir, Patience: o.Patience, Repair: o.Repair, Progress: o.Progress,
-		}, &result)
+		err = log.compare(ctx, to.(sqltable.Comparer), o, &result)
 	}
 	if err != nil {
 		empty.Repair = result.Repair

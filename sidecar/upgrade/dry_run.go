@@ -51,10 +51,17 @@ func (r *Rebuild) count(ctx context.Context, last *checkpoint.Manifest, progress
 	if err := r.decideAgain(ctx, progress); err != nil {
 		return err
 	}
-	replay, err := ahead.Open(ctx, ahead.Options{
+	appends, err := r.openAppendCheck(ctx, &s)
+	defer appends.close()
+	if err != nil {
+		return err
+	}
+	options := ahead.Options{
 		Settings: s, Catalog: r.job.Catalog, Request: r.request, Progress: progress,
 		DryRun: true, Verifies: r.options.Verify, Stable: r.stable,
-	}, last)
+	}
+	appends.attach(ctx, &options)
+	replay, err := ahead.Open(ctx, options, last)
 	if err != nil {
 		return err
 	}
@@ -75,11 +82,15 @@ func (r *Rebuild) count(ctx context.Context, last *checkpoint.Manifest, progress
 		return r.offerStoredRows(ctx, replayFailed(err))
 	}
 	r.late = replay.Late()
-	r.Differences, err = replay.Compare(ctx, last)
+	if len(r.Upserts) > 0 || !r.options.Verify {
+		if r.Differences, err = replay.Compare(ctx, last); err != nil {
+			return err
+		}
+	}
 	// The rebuild leaves the records of these append topics as they are.
 	uncompared := func(d Difference) bool { return slices.Contains(r.Appends, d.Topic) }
 	r.Differences = slices.DeleteFunc(r.Differences, uncompared)
-	return err
+	return r.finishAppendCheck(ctx, appends, progress)
 }
 
 // whyUncounted returns why this process cannot replay the history for a dry run, or "".

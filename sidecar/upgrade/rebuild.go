@@ -127,6 +127,8 @@ type Rebuild struct {
 	stale   map[string]int64
 	// stable has the spans of the compared topics at the start of a verification.
 	stable map[string][]scan.Span
+	// verified is the checkpoint at which a verification ends, or from which it is planned so far.
+	verified *checkpoint.Manifest
 	// late describes the records that the replay of a dry run has left out.
 	late ahead.Late
 	// loss is nil unless this command has made a substitute for the last checkpoint.
@@ -181,6 +183,7 @@ func (r *Rebuild) plan(ctx context.Context, last *checkpoint.Manifest) error {
 	r.request = &checkpoint.Rebuild{
 		ID: checkpoint.RebuildPrefix + strings.ToLower(rand.Text()[:10]), Revision: r.Revision, Accepted: o.Accepted,
 		Since: o.Since, Also: o.Also, StoredRows: o.StoredRows, Late: r.allowance(last), Reloads: r.reloads,
+		Compared: r.appendedTopics(),
 	}
 	plan, err := r.selectAndCheck(ctx, last)
 	if err != nil {

@@ -162,7 +162,7 @@ func (r *Rebuild) findRisks(plan *repair.Rebuild) {
 // it holds results in state. The row of a key is then whichever record arrives last, and a replay
 // may read the input partitions in another order.
 func lastRecordRisks(g *topology.Graph, topic string) []Risk {
-	if use := topology.UseOf(g, topic); !use.TakesStream || use.Waits {
+	if use := topology.UseOf(g, topic); !use.Upserts || !use.TakesStream || use.Waits {
 		return nil
 	}
 	return []Risk{{Kind: repair.Timing, Text: "topic " + topic + " keeps the last record of each key, " +

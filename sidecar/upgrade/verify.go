@@ -51,7 +51,11 @@ func (r *Rebuild) planVerification(ctx context.Context, last *checkpoint.Manifes
 
 	// The rows of other producers then count as differences, and not as shortfalls.
 	r.options.Accepted = append(slices.Clone(r.options.Accepted), repair.OtherWriters)
+	r.verified = last
 	err := r.plan(ctx, last)
+	if err == nil {
+		err = r.startAtSavepoint(ctx, last)
+	}
 	if failure.NeedsIntervention(err) {
 		r.Uncounted = err.Error()
 		return nil
@@ -92,7 +96,7 @@ func (r *Rebuild) callReason(operator string) string {
 func (r *Rebuild) keepUnverified() {
 	r.selection.Keep = nil
 	for _, topic := range r.sinkTopics() {
-		if !slices.Contains(r.options.Also, topic) || r.forbiddenCall(topic) != "" {
+		if !slices.Contains(r.options.Also, topic) || r.forbiddenCall(topic) != "" || r.isIncomparable(topic) {
 			r.selection.Keep = append(r.selection.Keep, topic)
 			delete(r.selection.Reasons, topic)
 		}
@@ -177,7 +181,7 @@ func (r *Rebuild) countSettled(ctx context.Context, progress Progress) (*checkpo
 	if r.Uncounted != "" {
 		return last, nil
 	}
-	r.request.Late = r.allowance(last)
+	r.request.Late, r.verified = r.allowance(last), last
 	return last, r.count(ctx, last, progress)
 }
 
@@ -219,6 +223,11 @@ func (r *Rebuild) noteStable(ctx context.Context) error {
 		}
 		r.stable[topic] = t.Spans
 	}
+	for _, topic := range r.appendedTopics() {
+		if t, err := client.Describe(ctx, topic); err == nil { // its comparison reports an error
+			r.stable[topic] = t.Spans
+		}
+	}
 	return nil
 }
 
@@ -233,6 +242,9 @@ func (r *Rebuild) whyLeftOut(topic string) string {
 	}
 	if operator := r.forbiddenCall(topic); operator != "" {
 		return r.callReason(operator)
+	}
+	if r.isAppended(topic) {
+		return r.whyUncompared(topic)
 	}
 	if d := r.decisionOf(topic); d.Treatment == checkpoint.Kept || d.Treatment == checkpoint.Lossy {
 		cause := strings.TrimSuffix(d.Reason, ", and the query is unchanged") // which goes without saying here
@@ -250,13 +262,14 @@ func (r *Rebuild) decisionOf(topic string) Decision {
 
 // qualify adds the shortfalls and the doubts to the differences of a topic at the checkpoint last.
 func (r *Rebuild) qualify(d *Difference, last *checkpoint.Manifest) {
-	if decision := r.decisionOf(d.Topic); decision.Treatment == checkpoint.FromHorizon {
+	if decision := r.decisionOf(d.Topic); r.lacksRowsOfPeriod(decision) {
 		rows := "some rows cannot be computed"
 		if !decision.Horizon.IsZero() {
 			rows = "the rows before " + decision.Horizon.Format(time.RFC3339) + " cannot be computed"
 		}
 		d.Shortfalls = append(d.Shortfalls, decision.Reason+", so "+rows)
 	}
+	d.Shortfalls = append(d.Shortfalls, r.shortfallsOfSavepoint(d.Topic)...)
 	unused := r.unusedWithout(r.otherTopics(d.Topic))
 	r.qualifyReloads(d, unused)
 	for _, source := range r.StoredTables {
@@ -268,7 +281,7 @@ func (r *Rebuild) qualify(d *Difference, last *checkpoint.Manifest) {
 
 	d.LateBy = r.lateBy(d.Topic)
 	if !isSettled(last, d.Topic) {
-		addDoubt(d, "the job has held results back at each checkpoint, so they may be on their way")
+		addDoubt(d, "the job has held results back at each checkpoint, so they may be on their way", lateFaults(d)...)
 	}
 	for _, risk := range r.risksOf(d.Topic) {
 		switch {
@@ -297,7 +310,7 @@ func (r *Rebuild) risksOf(topic string) []Risk {
 	if r.options.ExceptionsWithout != nil {
 		exceptions = r.options.ExceptionsWithout(r.otherTopics(topic))
 	}
-	for _, e := range exceptions {
+	for _, e := range r.steadyExceptions(topic, exceptions) {
 		risks = append(risks, Risk{Kind: repair.Timing, Text: e.Path + ": " + e.Text})
 	}
 	return append(risks, lastRecordRisks(r.job.Settings.Graph, topic)...)

@@ -9,6 +9,7 @@
 //	managed  the logins and limits of managed Kafka services
 //	sim      faults of the network between instances, and limits on the time to recover
 //	storage  pages of a proxy in place of the answers of an S3 server
+//	verify   differences that are planted in appended results
 //	waiting  stops and edits while records wait for a function or a table
 //
 // A life is a text that lists what happens to a job, such as traffic, edits and kills; see package

@@ -5,6 +5,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/report/printable"
@@ -27,6 +28,9 @@ func Verification(w io.Writer, r *verification.Report) error {
 		}
 	case r.Verdict == verification.Right && r.TablesOnly:
 		fmt.Fprintf(w, "\nThe tables of job %s equal their topics. The topics were not checked.\n", r.Job)
+	case r.Verdict == verification.Right && !r.Since.IsZero():
+		fmt.Fprintf(w, "\nThe results of job %s since %s are right. Earlier ones were not checked.\n",
+			r.Job, r.Since.Format(time.RFC3339))
 	case r.Verdict == verification.Right:
 		fmt.Fprintf(w, "\nThe results of job %s are right for the input that it has read. "+
 			"weir status shows whether it keeps up.\n", r.Job)
@@ -175,6 +179,9 @@ func verifications(line func(name, format string, args ...any), s jobstatus.Stat
 		scope := ""
 		if o.TablesOnly {
 			scope = ", tables only"
+		}
+		if !o.Since.IsZero() {
+			scope += ", since " + o.Since.Format(time.RFC3339)
 		}
 		line("verified", "%s ago%s: %s", age(s, o.Time), scope, text)
 	}

@@ -1,6 +1,7 @@
 package verification
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -14,6 +15,10 @@ type Outcome struct {
 	Time       time.Time `json:"time"`
 	TablesOnly bool      `json:"tables_only,omitempty"`
 	Verdict    Verdict   `json:"verdict"`
+	// Since is that of the Report. If a difference is from an earlier run, DifferingSince is that of the
+	// earliest such run. Only a run that goes back as far shows that the difference is gone.
+	Since          time.Time  `json:"since,omitzero"`
+	DifferingSince *time.Time `json:"differing_since,omitempty"`
 	// Differing names the outputs with the verdict Differs or InDoubt, as in "topic totals". An output
 	// leaves it once it is repaired, or a later run finds no difference in it.
 	Differing []string `json:"differing,omitempty"`
@@ -55,15 +60,18 @@ func Accept(outcomes []Outcome, ids []string) []Outcome {
 func Add(earlier []Outcome, r *Report) []Outcome {
 	latest := Outcome{
 		Time: r.Began, TablesOnly: r.TablesOnly, Verdict: r.Verdict, IgnoresForeign: r.IgnoresForeign,
-		InDoubt: r.Labels(InDoubt), Unchecked: r.Labels(Unchecked),
+		InDoubt: r.Labels(InDoubt), Unchecked: r.Labels(Unchecked), Since: r.Since,
 	}
 	latest.Differing = slices.Concat(r.Labels(Differs), latest.InDoubt)
 	earlier = without(earlier, r.Outputs, func(was *Outcome, o *Output) bool {
+		if r.Since.After(was.earliest()) && (o.Kind != Table || o.Appended) { // a table with a key is compared in full
+			return false
+		}
 		return o.Verdict == Right || o.Verdict == Unchecked && o.Compared && slices.Contains(was.Partial, o.Label())
 	})
 	for i := range r.Outputs {
 		switch o := &r.Outputs[i]; {
-		case o.Verdict == Unchecked:
+		case o.Verdict == Unchecked, o.Verdict == Right:
 			latest.inherit(earlier, o.Label())
 		case len(o.Unchecked) > 0:
 			latest.Partial = append(latest.Partial, o.Label())
@@ -75,6 +83,9 @@ func Add(earlier []Outcome, r *Report) []Outcome {
 	return append(slices.DeleteFunc(earlier, func(o Outcome) bool { return o.TablesOnly }), latest)
 }
 
+// earliest returns the time from which the differences of o may be, or zero.
+func (o *Outcome) earliest() time.Time { return *cmp.Or(o.DifferingSince, &o.Since) }
+
 // inherit takes over the difference that an earlier run has found in an output, if there is one.
 func (o *Outcome) inherit(earlier []Outcome, label string) {
 	for _, was := range slices.Backward(earlier) {
@@ -82,6 +93,9 @@ func (o *Outcome) inherit(earlier []Outcome, label string) {
 			continue
 		}
 		o.Differing = append(o.Differing, label)
+		if since := was.earliest(); since.Before(o.earliest()) {
+			o.DifferingSince = &since
+		}
 		if slices.Contains(was.InDoubt, label) {
 			o.InDoubt = append(o.InDoubt, label)
 		}

@@ -199,6 +199,8 @@ type Report struct {
 	Began time.Time `json:"began"`
 	// TablesOnly is true if only tables were compared with their topics.
 	TablesOnly bool `json:"tables_only"`
+	// Since, unless it is zero, is the time from which the results were compared.
+	Since time.Time `json:"since,omitzero"`
 	// IgnoresForeign is true if the rows with the fault Foreign were dropped.
 	IgnoresForeign bool     `json:"-"`
 	Verdict        Verdict  `json:"verdict"`

@@ -2,6 +2,7 @@ package deliver
 
 import (
 	"context"
+	"log/slog"
 	"maps"
 	"slices"
 	"sync"
@@ -174,6 +175,13 @@ func (g *Group) lastSnapshot() record.CheckpointID {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return max(g.mu.restored, g.mu.snapshot)
+}
+
+// Open returns the destination of a sink, for a command that reads it. The caller closes it.
+func Open(s *settings.Settings, catalog *checkpoint.Catalog, sink *topology.SinkNode) destination.Destination {
+	quiet := *s
+	quiet.Logger = slog.New(slog.DiscardHandler)
+	return topology.DestinationOf(sink).Open(envOf(&quiet, catalog, sink))
 }
 
 // envOf returns what the destination of a sink needs from the instance: a logger, a tracer, a way

@@ -127,8 +127,8 @@ func (c *cluster) wantVerified(want string, args ...string) {
 	}
 }
 
-// measure runs a command, logs its CPU time, and checks its peak memory.
-func (c *cluster) measure(stdout *bytes.Buffer, args ...string) {
+// measure runs a command, logs and returns its CPU time, and checks its peak memory.
+func (c *cluster) measure(stdout *bytes.Buffer, args ...string) time.Duration {
 	var progress bytes.Buffer
 	cmd := exec.CommandContext(c.t.Context(), c.binary, args...)
 	cmd.Stdout, cmd.Stderr = stdout, &progress
@@ -150,4 +150,5 @@ func (c *cluster) measure(stdout *bytes.Buffer, args ...string) {
 	if peak > verifiedMiB {
 		c.t.Errorf("the command has exceeded memory.limit")
 	}
+	return cpu
 }

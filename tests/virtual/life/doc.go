@@ -35,6 +35,8 @@
 //   - churn changes or deletes random rows of such a table, enough to exceed a small cache-mib. With
 //     the word crash, the job is killed while it reads them. The query stacked reads both tables, and
 //     its limit is the seed of random SQL.
+//   - forge lets each append topic show a missing or an altered record. weir verify must not call it
+//     right then, and must find no difference in it at any other time.
 //   - back=1 selects the newest savepoint. An edit or a repair leaves one.
 //   - A weir command such as rollback may refuse to act, or find no savepoint. That fails the test
 //     only if its line has the word succeeds.

@@ -190,6 +190,7 @@ var themes = map[string]theme{
 		sometimes: []string{"windows", "notes"},
 		menu:      append(incidentMenu(), faults[0]), length: 3,
 	},
+	"appends": appendsTheme,
 	"everything": {
 		job:       "instances={1|1|3} parallelism={1..2}",
 		always:    []string{"totals", "windows", "charged"},

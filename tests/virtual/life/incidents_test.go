@@ -19,6 +19,7 @@ type incident struct {
 // incidents has each incident under the name of its operation. Each kind has a file of its own.
 var incidents = map[string]incident{
 	"lose-store": lostStore,
+	"forge":      tamperedAppends,
 	"hang":       lateBacklog,
 	"recreate":   recreatedTopic,
 	"snapshot":   newSnapshot,

@@ -36,6 +36,9 @@ type life struct {
 	settled int
 	// disturbed is true if there was a fault or a deployment since then.
 	disturbed bool
+	// isTampered is true while an append topic shows other records than it has.
+	isTampered    bool
+	hasRolledBack bool
 	// counts has the number of operations, and of each outcome.
 	counts map[string]int
 }

@@ -18,6 +18,8 @@ type query struct {
 	window time.Duration
 	// appends is true for an output without a primary key.
 	appends bool
+	// unmodeled is true for an output without a reference, which only weir verify checks.
+	unmodeled bool
 	// delivered is true if the job also posts the output to a service.
 	delivered bool
 	// handled is true if the query reads the results of the handler. The job is then a pipeline file.
@@ -161,6 +163,17 @@ var queries = map[string]*query{
 	"mailed": {
 		sql:    "SELECT id, seq, amount FROM orders WHERE amount < @limit",
 		expect: copyOrders, appends: true, delivered: true,
+	},
+	"receipts": {sql: "SELECT id, seq, amount FROM orders WHERE amount < @limit", expect: copyOrders, appends: true},
+	"closings": {
+		sql: "SELECT country, SUM(amount), MAX(seq) FROM TUMBLE(orders, ts, INTERVAL '5' SECOND) " +
+			"WHERE amount < @limit GROUP BY country, window_start, window_end",
+		appends: true, unmodeled: true,
+	},
+	"firsts": {
+		sql: "SELECT id, seq, amount FROM orders WHERE amount < @limit " +
+			"QUALIFY ROW_NUMBER() OVER (PARTITION BY id ORDER BY PROCTIME()) = 1",
+		appends: true, unmodeled: true,
 	},
 	// A fee at or above the limit divides by zero, and becomes a dead letter.
 	"charged": {

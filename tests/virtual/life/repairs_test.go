@@ -87,7 +87,7 @@ func (l *life) repair(o operation, r repair, args ...string) {
 
 // checkRepair tells the references of a repair that has succeeded, and counts the rows that must change.
 func (l *life) checkRepair(r repair, command *process.Process) (corrected int) {
-	l.letters.mayRepeat = r.rollsBack
+	l.letters.mayRepeat, l.hasRolledBack = r.rollsBack, l.hasRolledBack || r.rollsBack
 	var reply struct{ Decisions []decision }
 	l.decode(command, &reply)
 	decisions := map[string]decision{}

@@ -36,6 +36,9 @@ func (l *life) settle() {
 
 	for _, name := range l.script.names() {
 		o := l.outputs[name]
+		if o.unmodeled {
+			continue
+		}
 		p := l.periodFrom(l.settled, l.script.limits[name])
 		p.live, p.dropsLate = !l.disturbed, true
 		o.expect(p, o.reference)

@@ -77,6 +77,10 @@ func (l *life) checkVerdicts(flags ...string) (reply verdicts) {
 	for _, got := range reply.Outputs {
 		l.t.Logf("%+v", got)
 		l.counts["verified "+got.Verdict]++
+		if o := l.outputs[got.Name]; got.Kind == "topic" && o != nil && o.appends {
+			l.checkAppended(got.Name, got.Verdict)
+			continue
+		}
 		if got.Kind != "topic" || l.outputs[got.Name] == nil || got.Verdict == "not_checked" {
 			continue
 		}

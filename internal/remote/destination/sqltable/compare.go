@@ -8,7 +8,7 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Comparer is implemented by every destination that is a database table.
+// Comparer is implemented by every destination that is a database table, and by those of files and Iceberg.
 type Comparer interface {
 	// Compare finds the rows in which the table differs from its topic, and adds them to result.
 	// The sink's writers may be running. After an error, only result.Repair is meaningful.
@@ -26,6 +26,12 @@ type CompareOptions struct {
 	Patience time.Duration
 	// Repair also writes the missing and different rows, and deletes those that the topic has deleted.
 	Repair bool
+	// Since has the offset of each partition from which a destination that appends must have the records.
+	// It is nil for all records. IgnoresForeign lets it have further rows.
+	Since          []int64
+	IgnoresForeign bool
+	// IsCompacted is true if the topic has cleanup.policy=compact.
+	IsCompacted bool
 	// Progress gets a line every few seconds.
 	Progress func(line string)
 }

@@ -98,6 +98,11 @@ func (d dirStore) List(_ context.Context, dir string, limit int) (names []string
 	return names, err
 }
 
+// ListAll implements readStore.
+func (d dirStore) ListAll(ctx context.Context, limit int) ([]string, error) {
+	return d.List(ctx, ".", limit)
+}
+
 // Move implements store. Another writer may publish the same commit, so from may be gone before or
 // during the rename. The new name is synced in that case too.
 func (d dirStore) Move(_ context.Context, from, to string) error {

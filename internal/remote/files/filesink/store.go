@@ -3,6 +3,7 @@ package filesink
 import (
 	"context"
 	"io"
+	"path/filepath"
 	"time"
 
 	"github.com/weirstream/weir/internal/remote/files"
@@ -47,4 +48,24 @@ func openStore(ctx context.Context, t *files.Target, server s3store.S3Options, a
 	o := server
 	o.Bucket, o.Prefix, o.Silence = bucket, prefix, max(o.Silence, minSilence)
 	return s3store.OpenBucket(ctx, o, "files.path", marker)
+}
+
+// readStore is a store that is only read.
+type readStore interface {
+	store
+	// ListAll returns any files of the store, at most limit.
+	ListAll(ctx context.Context, limit int) ([]string, error)
+}
+
+// connectStore is openStore without any write or request.
+func connectStore(t *files.Target, server s3store.S3Options, access cloud.Access) (readStore, error) {
+	if cloud.ProviderOf(t.Path) != "" {
+		return cloudstore.ConnectBucket(cloud.Location{URL: t.Path, Access: access})
+	}
+	bucket, prefix, ok := t.Bucket()
+	if !ok {
+		return dirStore{filepath.Clean(t.Dir())}, nil
+	}
+	server.Bucket, server.Prefix = bucket, prefix
+	return s3store.ConnectBucket(server, "", "files.path")
 }

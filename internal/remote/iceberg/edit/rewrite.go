@@ -64,16 +64,9 @@ func (e *Edit) addCopy(ctx context.Context, p *table.Partition, rows Rows) (err 
 func (e *Edit) copyRows(
 	ctx context.Context, data *table.File, deleted *deletes.Positions, add func(parquet.Row) error,
 ) error {
-	spec, err := e.table.Spec(data.Partition.SpecID)
+	needed, err := e.identityColumns(data)
 	if err != nil {
 		return err
-	}
-	// Readers take such a column from the partition if the file lacks it, so it would not be null.
-	var needed []int
-	for _, f := range spec.Fields() {
-		if _, isIdentity := f.Transform.(ice.IdentityTransform); isIdentity {
-			needed = append(needed, f.SourceID())
-		}
 	}
 
 	return e.readParquet(ctx, data, func(content io.ReaderAt) error {
@@ -101,4 +94,19 @@ func inherit(v *parquet.Value, n int64) {
 	if v.IsNull() {
 		*v = parquet.Int64Value(n).Level(0, 1, v.Column())
 	}
+}
+
+// identityColumns returns the IDs of the columns that a data file must have. Readers take such a column
+// from the partition if the file lacks it, so it would not be null.
+func (e *Edit) identityColumns(data *table.File) (needed []int, _ error) {
+	spec, err := e.table.Spec(data.Partition.SpecID)
+	if err != nil {
+		return nil, err
+	}
+	for _, f := range spec.Fields() {
+		if _, isIdentity := f.Transform.(ice.IdentityTransform); isIdentity {
+			needed = append(needed, f.SourceID())
+		}
+	}
+	return needed, nil
 }

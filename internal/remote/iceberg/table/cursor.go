@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/internal/remote/iceberg/metadata"
 	"github.com/weirstream/weir/record"
@@ -74,6 +75,16 @@ type Progress struct {
 }
 
 func (t *Table) cursorKey() string { return cursorPrefix + t.Topic }
+
+// HasOtherCursor reports whether a sink has written another topic to the table.
+func (t *Table) HasOtherCursor() bool {
+	for key := range t.Properties {
+		if strings.HasPrefix(key, cursorPrefix) && key != t.cursorKey() {
+			return true
+		}
+	}
+	return false
+}
 
 // parseCursor returns nil for an empty text.
 func (t *Table) parseCursor(text string) (*cursor, error) {

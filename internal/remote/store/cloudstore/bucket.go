@@ -65,6 +65,12 @@ func (b *Bucket) List(ctx context.Context, dir string, limit int) ([]string, err
 	return b.ListPrefixed(ctx, dir, "", limit)
 }
 
+// ListAll returns any names in the bucket, at most limit.
+func (b *Bucket) ListAll(ctx context.Context, limit int) ([]string, error) {
+	names, _, err := b.list(ctx, "", limit)
+	return names[:min(limit, len(names))], err
+}
+
 // ListPrefixed is List for the names that begin with prefix.
 func (b *Bucket) ListPrefixed(ctx context.Context, dir, prefix string, limit int) ([]string, error) {
 	names, _, err := b.list(ctx, dir+"/"+prefix, limit)

@@ -103,6 +103,15 @@ func (b *Bucket) List(ctx context.Context, dir string, limit int) (names []strin
 	return names, err
 }
 
+// ListAll returns any names in the bucket, at most limit.
+func (b *Bucket) ListAll(ctx context.Context, limit int) ([]string, error) {
+	names, err := b.s.list(ctx, ".", listing{prefix: b.s.prefix, limit: limit})
+	for i, key := range names {
+		names[i] = strings.TrimPrefix(key, b.s.prefix)
+	}
+	return names, err
+}
+
 // ListPrefixed returns any names in dir that begin with prefix, at most limit, without dir.
 func (b *Bucket) ListPrefixed(ctx context.Context, dir, prefix string, limit int) (names []string, err error) {
 	start := b.s.key(dir) + "/"

@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/internal/report/verification"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/state/repair"
+	"github.com/weirstream/weir/topology"
 )
 
 // A replay beside the job writes no topics. This file takes its results instead. For a dry run, it
@@ -41,6 +42,9 @@ type Difference struct {
 	// empty, says why the rows that they have lost need not be gone.
 	Reloads  []string `json:"-"`
 	Unproven string   `json:"-"`
+	// Appended replaces the counts if a verification has compared an append topic. It has an example,
+	// without the texts, for each of Examples.
+	Appended *verification.Output `json:"-"`
 }
 
 // Example is one row of a Difference.
@@ -69,6 +73,9 @@ func (e *NewTopicError) OperatorDecides() bool { return true }
 // outputs receives the results of a replay in place of Kafka. It implements worker.Bystander.
 type outputs struct {
 	dryRun bool
+	// appends is Options.Appends, and sources are those of the round's plan.
+	appends map[string]Expect
+	sources []topology.Source
 	// mu guards topics and absent during a round.
 	mu     sync.Mutex
 	topics map[string]*Difference
@@ -106,15 +113,18 @@ func (o *outputs) of(topic string) *Difference {
 
 // Append implements worker.Bystander. It is called for the records that the job would append to a
 // new topic while replaying. A dry run counts them as added. Any other replay fails, because only
-// the job can write them.
-func (o *outputs) Append(topic string, records int) error {
+// the job can write them. A verification also gets the records of the append topics that it compares.
+func (o *outputs) Append(topic string, records []record.Record) error {
+	if expect := o.appends[topic]; expect != nil {
+		return expect(o.sources, records)
+	}
 	if !o.dryRun {
 		return &NewTopicError{topic}
 	}
 
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.of(topic).Added += int64(records)
+	o.of(topic).Added += int64(len(records))
 	return nil
 }
 

@@ -15,6 +15,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"time"
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
@@ -46,7 +47,11 @@ type Options struct {
 	Verifies bool
 	// Stable has, by topic, the spans that the outputs had before the job's checkpoint was read. It
 	// is set only with Verifies.
-	Stable   map[string][]scan.Span
+	Stable map[string][]scan.Span
+	// Appends has the append topics that a verification compares. Floor, unless it is zero, is a time
+	// before which it needs no record of a stream.
+	Appends  map[string]Expect
+	Floor    time.Time
 	Progress func(line string)
 }
 
@@ -243,7 +248,12 @@ func (r *Replay) resolve(
 	}
 	if previous != nil {
 		at.Lasting.Damage = previous.Damage
+	} else if !r.opts.Floor.IsZero() {
+		if err := r.skipToFloor(ctx, at); err != nil {
+			return nil, nil, err
+		}
 	}
+	r.showAppends(at)
 	// Compare each output only up to where it ended at the job's checkpoint, because later records
 	// are results of input beyond the cut. That is possible only if the topic has as many
 	// partitions as it had then.

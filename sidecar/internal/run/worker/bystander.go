@@ -18,8 +18,9 @@ import (
 // Bystander takes the place of the outputs in a process that replays beside the job. Several subtasks may
 // call it at once.
 type Bystander interface {
-	// Append is told of the records that the job would write to a topic. An error ends the attempt.
-	Append(topic string, records int) error
+	// Append gets the records that the job would write to a topic, and must not keep them. An error
+	// ends the attempt.
+	Append(topic string, records []record.Record) error
 	// Correct gets each correction that the job would write. hasRow tells whether the topic has a
 	// row for its key.
 	Correct(topic string, r *record.Record, hasRow bool)
@@ -64,13 +65,13 @@ type bystanderSink struct {
 // Begin implements task.Sink.
 func (bystanderSink) Begin(record.Identity) {}
 
-// Write implements task.Sink. It tells the Bystander how many records the job would append. It
+// Write implements task.Sink. It shows the Bystander the records that the job would append. It
 // skips corrections, because the corrector passes those to Bystander.Correct itself.
 func (s bystanderSink) Write(output int, records []record.Record) error {
 	if s.dep.deploy.Repair.In(checkpoint.Correcting) {
 		return nil
 	}
-	return s.dep.env.Bystander.Append(s.dep.plan.Outputs[output].Topic, len(records))
+	return s.dep.env.Bystander.Append(s.dep.plan.Outputs[output].Topic, records)
 }
 
 // Full implements task.Sink.

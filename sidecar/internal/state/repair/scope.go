@@ -45,6 +45,9 @@ func (j *Job) scopeOf(
 		facts := j.evidenceFor(&t, request, own)
 		facts.unchanged = e.unchanged[facts.topic]
 		d := facts.decide()
+		if slices.Contains(request.Compared, facts.topic) && !facts.keep {
+			d = facts.decideCompared()
+		}
 		scope.Decisions = append(scope.Decisions, d)
 		if d.Treatment != checkpoint.Kept {
 			addMissing(scope, own)

@@ -101,6 +101,20 @@ func (a *Attributes) SetsHeaders() bool {
 	return a != nil && (a.headers != nil || a.headersFrom != nil)
 }
 
+// HeaderPrograms returns the expressions that compute headers. a may be nil.
+func (a *Attributes) HeaderPrograms() (programs []*expression.Program) {
+	if a == nil {
+		return nil
+	}
+	for _, h := range a.headers {
+		programs = append(programs, h.value)
+	}
+	if a.headersFrom != nil {
+		programs = append(programs, a.headersFrom)
+	}
+	return programs
+}
+
 // SetsTimestamp reports whether the step computes the timestamp. a may be nil.
 func (a *Attributes) SetsTimestamp() bool { return a != nil && a.timestamp != nil }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/base/spill"
+	"github.com/weirstream/weir/internal/remote/destination/readback"
 	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 	"github.com/weirstream/weir/internal/report/verification"
 )
@@ -68,6 +69,8 @@ type tableComparison struct {
 	snapshot snapshot
 	// rows has the actual and the expected rows.
 	rows *spill.Sorter
+	// appends replaces rows for a table without a key; see compare_appends.go.
+	appends *readback.Comparison
 	// encoded is scratch memory for one of those rows.
 	encoded []byte
 	// repair is nil unless differences are repaired.
@@ -93,6 +96,9 @@ func (s *Sink) Compare(
 	}
 	if err := c.awaitWriters(ctx); err != nil {
 		return err
+	}
+	if len(c.table.key) == 0 {
+		return c.compareAppends(ctx)
 	}
 	if err := c.readSnapshot(ctx); err != nil {
 		return err

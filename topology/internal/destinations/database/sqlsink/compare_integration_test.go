@@ -52,6 +52,7 @@ func runComparisons(t *testing.T, create func(*testing.T) anyDatabase) {
 		"guard_user":    testGuardOfALimitedUser,
 		"columns":       testRepairSparesColumnsOfOtherPipelines,
 		"moved_keys":    testRepairAfterKeysHaveMoved,
+		"appends":       testAppendedRows,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, create(t)) })
 	}

@@ -75,6 +75,9 @@ func cutField(encoded []byte) (text, rest []byte) {
 
 // addRow adds a row to c.rows. It keeps none of the row's slices.
 func (c *tableComparison) addRow(r comparedRow) error {
+	if c.appends != nil {
+		return c.addAppended(&r)
+	}
 	// Only a repair and the example of a misfit need the record itself.
 	if !c.options.Repair && !r.is(misfitRow) {
 		r.key, r.value = nil, nil

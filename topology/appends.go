@@ -1,0 +1,81 @@
+package topology
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+)
+
+// weir verify compares an append topic with a replay, record by record. This file tells it which
+// parts of those records a replay must repeat.
+
+// AppendUse is what a comparison must know about an append topic.
+type AppendUse struct {
+	// ByLastRows is true if the records are the updates of a running total. Those before the last one of
+	// a key depend on the order of arrival and on checkpoints.
+	ByLastRows bool
+	// Unordered names a step because of which a replay may give other records, although the last row of
+	// each key is the same. It is empty if there is none.
+	Unordered string
+	// FromTables is true if the changes of a table cause records.
+	FromTables bool
+	// HasOwnTimes is true if the timestamps of the records are not the times by which the query goes.
+	HasOwnTimes bool
+	// Volatile has the parts that come from the wall clock or from random values.
+	Volatile Volatile
+}
+
+// AppendUseOf describes the records that the sinks of g append to a topic.
+func AppendUseOf(g *Graph, topic string) (use AppendUse) {
+	inner := g.inner()
+	var streams []string
+	var total *dag.OperatorNode
+	for i := range inner.Sinks {
+		if k := &inner.Sinks[i]; k.Topic == topic {
+			streams, total = append(streams, k.From...), runningTotalOf(inner, k)
+			use.HasOwnTimes = use.HasOwnTimes ||
+				slices.ContainsFunc(k.Inputs, func(in dag.SinkInput) bool { return in.Attributes.SetsTimestamp() })
+		}
+	}
+	upstream := inner.Feeding(streams)
+	use.Volatile = volatileOf(inner, topic, upstream)
+	use.ByLastRows = len(streams) == 1 && total != nil && !use.Volatile.Key
+
+	for i := range inner.Operators {
+		o := &inner.Operators[i]
+		if upstream[o.Name] && !(use.ByLastRows && o == total) && dependsOnArrival(o) {
+			use.Unordered = o.Name
+		}
+		use.FromTables = use.FromTables || upstream[o.Name] && o.Unpacks
+	}
+	for i := range inner.Sources {
+		use.HasOwnTimes = use.HasOwnTimes || upstream[inner.Sources[i].Name] && inner.Sources[i].KeepsTimestamps
+	}
+	if tables := inner.Merged(streams).Tables; len(tables) > 0 {
+		use.FromTables, use.Unordered = true, tables[0]
+	}
+	return use
+}
+
+// runningTotalOf returns the operator whose updates the first input of k has, each under its key. It
+// returns nil unless only projections lie in between.
+func runningTotalOf(g *dag.Graph, k *dag.SinkNode) *dag.OperatorNode {
+	if k.Inputs[0].Key != nil || k.Encoding.OmitsKey || !k.KeepsKeysTogether() {
+		return nil
+	}
+	o := g.Operator(k.From[0])
+	for o != nil && o.Op == dag.Project && o.Key == nil && len(o.From) == 1 {
+		o = g.Operator(o.From[0])
+	}
+	if o == nil || !o.Compiled.Supersedes || o.Closes() || o.Out.Table {
+		return nil
+	}
+	return o
+}
+
+// dependsOnArrival reports whether the results of o, apart from its last ones, depend on the order in
+// which records arrive or on checkpoints. An operator that declares a cause of its own does not count.
+func dependsOnArrival(o *dag.OperatorNode) bool {
+	isUnsorted := o.Keyed && !o.FollowsTime() && !o.Closes() && o.Op != dag.Deduplicate
+	return o.Compiled.EmitsAtBarriers || o.Unpacks || isUnsorted && o.Compiled.Traits.Nondeterminism == nil
+}

@@ -1,0 +1,128 @@
+package topology
+
+import (
+	"regexp"
+	"slices"
+
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// A field such as processed_at: now() has another value in each replay, and so has each field that is
+// computed from it. This file follows such fields from their operators to a sink. It searches the
+// texts of expressions for their names, so it may find too many, but misses none.
+
+// Volatile describes the parts of a topic's records that come from the wall clock or from random values.
+type Volatile struct {
+	// Fields are the names of those fields, at any depth of the value.
+	Fields       []string
+	Key, Headers bool
+	// Spreads is true if such values can cause other differences too, as in a filter.
+	Spreads bool
+}
+
+// IsVolatile reports whether e is a value that Volatile covers.
+func (e Exception) IsVolatile() bool { return isVolatileKind(e.Kind) }
+
+func isVolatileKind(kind string) bool {
+	return kind == "now" || kind == "random" || kind == "current_watermark"
+}
+
+// volatility has the volatile fields of each stream so far.
+type volatility struct {
+	Volatile
+	byStream map[string][]string
+}
+
+// volatileOf describes the records of a topic. upstream has the streams that feed it.
+func volatileOf(g *dag.Graph, topic string, upstream map[string]bool) Volatile {
+	v := &volatility{byStream: map[string][]string{}}
+	for i := range g.Operators { // they are in topological order
+		if o := &g.Operators[i]; upstream[o.Name] {
+			v.addOperator(o)
+		}
+	}
+	for i := range g.Sinks {
+		if k := &g.Sinks[i]; k.Topic == topic {
+			v.addSink(k)
+		}
+	}
+	return v.Volatile
+}
+
+func (v *volatility) addOperator(o *dag.OperatorNode) {
+	var in []string
+	for _, stream := range o.Inputs() {
+		in = dag.Union(in, v.byStream[stream])
+	}
+	for side := range len(o.InputsBySide()) {
+		key := o.KeyOf(side)
+		v.Spreads = v.Spreads || key != nil && isVolatile(key.Program, in)
+	}
+
+	var inOutputs []*expression.Program
+	for _, field := range o.Outputs {
+		inOutputs = append(inOutputs, field.Programs...)
+	}
+	for _, x := range o.Expressions {
+		onlyFillsField := (o.Op == dag.Project || o.Op == dag.Join) && slices.Contains(inOutputs, x.Program)
+		v.Spreads = v.Spreads || !onlyFillsField && isVolatile(x.Program, in)
+	}
+	v.byStream[o.Name] = v.resultsOf(o, in)
+}
+
+// resultsOf returns the volatile fields in the results of o, whose input has those in in.
+func (v *volatility) resultsOf(o *dag.OperatorNode, in []string) (out []string) {
+	if o.KeepsFields() || len(o.Outputs) == 0 {
+		out = slices.DeleteFunc(slices.Clone(in), func(name string) bool {
+			return slices.ContainsFunc(o.Edits(), func(e verb.Edit) bool { return slices.Equal(e.Path, []string{name}) })
+		})
+	}
+	n := o.Compiled.Traits.Nondeterminism
+	isSupplied := n != nil && isVolatileKind(n.Kind)
+	for _, field := range o.Outputs {
+		reads := slices.ContainsFunc(field.Programs, func(p *expression.Program) bool { return isVolatile(p, in) })
+		if field.Name != dag.WholeValue && (reads || isSupplied) {
+			out = dag.Union(out, []string{field.Name})
+			continue
+		}
+		// The result may be a copy of a whole input record, or contain one.
+		if field.ReadsValue || slices.ContainsFunc(field.Programs, copiesRecord) {
+			out = dag.Union(out, in)
+		} else if reads {
+			v.Spreads = true
+		}
+	}
+	return out
+}
+
+func (v *volatility) addSink(k *dag.SinkNode) {
+	for i, stream := range k.From {
+		in, fields := &k.Inputs[i], v.byStream[stream]
+		reads := func(p *expression.Program) bool { return isVolatile(p, fields) }
+		v.Fields = dag.Union(v.Fields, fields)
+		v.Key = v.Key || in.Key != nil && reads(in.Key.Program)
+		v.Headers = v.Headers || slices.ContainsFunc(in.Attributes.HeaderPrograms(), reads)
+		v.Spreads = v.Spreads || len(fields) > 0 && (in.Format != format.JSON || k.CSV != nil)
+	}
+}
+
+// isVolatile reports whether p, which may be nil, reads the wall clock or one of the fields.
+func isVolatile(p *expression.Program, fields []string) bool {
+	if p == nil {
+		return false
+	}
+	text := p.Source()
+	isRead := func(name string) bool {
+		return regexp.MustCompile(`(^|\W)` + regexp.QuoteMeta(name) + `($|\W)`).MatchString(text)
+	}
+	readsAll := len(fields) > 0 && !copiesRecord(p) && dag.AllOfValue.MatchString(text)
+	return expression.Lint(text).Clock || readsAll || slices.ContainsFunc(fields, isRead)
+}
+
+// copiesRecord reports whether p, which may be nil, is the whole value or one side of a join.
+func copiesRecord(p *expression.Program) bool {
+	return p != nil && (p.Source() == dag.WholeValue || slices.Contains(dag.SideNames[:], p.Source()))
+}
