@@ -88,7 +88,7 @@ func TestARemoteSourceKeepsItsOffsetsInTheCheckpointOnly(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if text, _ := saved.Encode(); !bytes.HasPrefix(text, []byte(`{"version":6`)) ||
+		if text, _ := saved.Encode(); !bytes.HasPrefix(text, []byte(`{"version":9`)) ||
 			bytes.Count(text, []byte(`"cluster_id":"eu"`)) != 3 {
 			t.Errorf("the savepoint is %s", text)
 		}
