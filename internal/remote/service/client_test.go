@@ -145,18 +145,6 @@ func TestOnlyPostTakesAny2xx(t *testing.T) {
 	wantFailure(t, do(t, c), Failed, "201 Created (expected 200)")
 }
 
-func TestRetryAfter(t *testing.T) {
-	now := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
-	for value, want := range map[string]time.Duration{
-		"": 0, "-1": 0, "soon": 0, "2": 2 * time.Second, "99999999999999999999999": MaxRetryAfter,
-		"Thu, 01 Jan 2026 12:00:30 GMT": 30 * time.Second, "Thu, 01 Jan 2026 11:00:00 GMT": 0,
-	} {
-		if got := retryAfter(value, now); got != want {
-			t.Errorf("retryAfter(%q) = %v, want %v", value, got, want)
-		}
-	}
-}
-
 func TestPlainHTTP10Handler(t *testing.T) {
 	c := connect(t, Endpoint{URL: answerRaw(t, "HTTP/1.0 200 OK\r\n\r\n"+oneOutcome)})
 	var reply Reply

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/weirstream/weir/internal/base/retryafter"
 	"github.com/weirstream/weir/internal/report/excerpt"
 )
 
@@ -32,7 +33,7 @@ func statusError(resp *http.Response, secrets []string) *Error {
 	}
 	return &Error{
 		Kind: kind, Status: resp.StatusCode, TimedOut: isTimeout(resp.StatusCode),
-		RetryAfter: retryAfter(resp.Header.Get("Retry-After"), time.Now()), Cause: errors.New(text),
+		RetryAfter: retryafter.Parse(resp.Header.Get("Retry-After"), time.Now(), MaxRetryAfter), Cause: errors.New(text),
 	}
 }
 
@@ -57,15 +58,4 @@ func classifyStatus(status int) (kind Kind, hint string) {
 		return Failed, " (expected 200)"
 	}
 	return Failed, ""
-}
-
-// retryAfter reads a number of seconds or an HTTP date. It returns 0 for anything else.
-func retryAfter(value string, now time.Time) time.Duration {
-	if seconds, err := strconv.ParseUint(value, 10, 32); err == nil || errors.Is(err, strconv.ErrRange) {
-		return min(time.Duration(seconds)*time.Second, MaxRetryAfter)
-	}
-	if at, err := http.ParseTime(value); err == nil {
-		return min(max(at.Sub(now), 0), MaxRetryAfter)
-	}
-	return 0
 }

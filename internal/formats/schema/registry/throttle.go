@@ -5,13 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"strconv"
 	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/sr"
 
 	"github.com/weirstream/weir/internal/base/backoff"
+	"github.com/weirstream/weir/internal/base/retryafter"
 	"github.com/weirstream/weir/internal/base/sleep"
 )
 
@@ -37,20 +37,9 @@ type server struct {
 func (s *server) RoundTrip(r *http.Request) (*http.Response, error) {
 	resp, err := s.next.RoundTrip(r)
 	if err == nil && (resp.StatusCode == http.StatusTooManyRequests || resp.StatusCode == http.StatusServiceUnavailable) {
-		s.pause(retryAfter(resp.Header.Get("Retry-After")))
+		s.pause(retryafter.Parse(resp.Header.Get("Retry-After"), time.Now(), maxRetryAfter))
 	}
 	return resp, err
-}
-
-// retryAfter reads a number of seconds or an HTTP date. It returns 0 for anything else.
-func retryAfter(text string) time.Duration {
-	if seconds, err := strconv.ParseUint(text, 10, 32); err == nil {
-		return min(time.Duration(seconds)*time.Second, maxRetryAfter)
-	}
-	if at, err := http.ParseTime(text); err == nil {
-		return min(time.Until(at), maxRetryAfter)
-	}
-	return 0
 }
 
 // pause holds back the requests to the server for d. It never shortens a pause that is under way.
