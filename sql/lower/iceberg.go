@@ -2,6 +2,7 @@ package lower
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/weirstream/weir/internal/facts/types"
@@ -17,6 +18,16 @@ func (l *lowering) icebergColumns(iceberg section, t *tabledef.Table) {
 		column := icebergColumn{name: c.Name, singles: c.Singles, report: l.report}
 		iceberg.sub("fields").at(c.Name.Pos).setDefault(c.Name.Text, column.spell(c.Type))
 	}
+	// The order of the keys is that of a new table's columns, and options have set theirs first.
+	for _, c := range slices.Backward(t.Fields) {
+		iceberg.sub("fields").moveToFront(c.Name.Text)
+	}
+}
+
+// moveToFront makes a key of s its first.
+func (s section) moveToFront(name string) {
+	i := s.index(name)
+	s.value.Content = slices.Concat(s.value.Content[i:i+2], s.value.Content[:i], s.value.Content[i+2:])
 }
 
 // icebergColumn spells the type of a column as iceberg.fields takes it.

@@ -53,6 +53,16 @@ func TestAnIcebergTableHasFlinksTypes(t *testing.T) {
 	}
 }
 
+func TestATypeOptionKeepsTheOrderOfIcebergColumns(t *testing.T) {
+	got := lowered(t, icebergAbbreviations.Replace(`LAKE;
+		CREATE TABLE lake.d.t (k STRING, n BIGINT, u STRING)
+			WITH ('weir.iceberg.fields.more' = 'date', 'weir.iceberg.fields.u' = 'uuid');
+		INSERT INTO lake.d.t (k, n) EVENTS`))
+	if want := "k: string n: int u: uuid more: date"; !strings.Contains(strings.Join(strings.Fields(got), " "), want) {
+		t.Errorf("the pipeline lacks %s:\n%s", want, got)
+	}
+}
+
 func TestAdviceOnIcebergCanBeFollowed(t *testing.T) {
 	const fill = "; INSERT INTO lake.d.t (k, n) EVENTS"
 	column := func(types string) string {
