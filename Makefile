@@ -221,6 +221,7 @@ servers: kafka
 	tests/duckdbtest/duckdb.sh
 	tests/real/iceberg/judge.sh fetch
 	internal/remote/iceberg/icebergtest/pyiceberg.sh -c ""
+	internal/remote/iceberg/icebergtest/spark/spark.sh fetch
 
 # Each release starts only once or twice here, so its class archive would cost more than it saves.
 # The two runs overlap, but the downloads do not: Maven does not lock its local repository.

@@ -17,8 +17,8 @@ func wantError(t *testing.T, err error, want string) {
 func TestOptionsAreRefusedByNameWithoutTheirValues(t *testing.T) {
 	const secret = "hunter2"
 	for option, want := range map[string]string{
-		Token: "", "header.X-Tenant": "", "header.a b": "header.a b is not a valid", "s3.sse.key": "s3.sse.key is not",
-		AuthType: "must be none or", TokenURI: "must be a URL", S3Secret: "belong together",
+		Token: "", "header.X-Tenant": "", "header.a b": "header.a b is not a valid", "s3.acl": "s3.acl is not",
+		AuthType: "must be none or", TokenURI: "must be a URL", S3Secret: "belong together", S3SSEKey: "has no effect",
 	} {
 		err := Catalog{URI: "https://lake.test", Options: map[string]string{option: secret}}.Check()
 		wantError(t, err, want)

@@ -41,6 +41,8 @@ const (
 	S3KeyID     = "s3.access-key-id"
 	S3Secret    = "s3.secret-access-key"
 	S3Session   = "s3.session-token"
+	S3SSEType   = "s3.sse.type"
+	S3SSEKey    = "s3.sse.key"
 )
 
 // choices has each option, and its values if only some are allowed. Their case does not matter.
@@ -49,6 +51,7 @@ var choices = map[string][]string{
 	SigningRegion: nil, SigningName: nil, SigningKeyID: nil, SigningSecret: nil, SigningSession: nil,
 	Region: nil, S3Region: nil, S3Endpoint: nil, S3KeyID: nil, S3Secret: nil, S3Session: nil,
 	AuthType: {"none", "oauth2", "sigv4"}, SigV4: {"true", "false"}, S3PathStyle: {"true", "false"},
+	S3SSEType: {"none", "s3", "kms"}, S3SSEKey: nil,
 	// The scheme of a table's location selects the store, so these all mean the same.
 	FileIO: {
 		"org.apache.iceberg.aws.s3.S3FileIO", "org.apache.iceberg.io.ResolvingFileIO",
@@ -86,6 +89,9 @@ func (c Catalog) Check() error {
 		if (c.Options[pair[0]] == "") != (c.Options[pair[1]] == "") {
 			report(pair[0], "and "+pair[1]+" belong together; set both or neither")
 		}
+	}
+	if c.Options[S3SSEKey] != "" && !strings.EqualFold(c.Options[S3SSEType], "kms") {
+		report(S3SSEKey, "has no effect; set "+S3SSEType+" to kms, or remove it")
 	}
 	return errors.Join(all...)
 }

@@ -55,7 +55,7 @@ type TLS struct {
 // Keys are the configuration keys that errors name.
 type Keys struct {
 	URL, ClientID, Secret, Scopes string
-	// Section has the other keys, such as tls.ca.
+	// Section has the other keys, such as tls.ca. It is empty if there are none.
 	Section string
 }
 

@@ -174,9 +174,16 @@ func (o *Options) credentials() string {
 	return fmt.Sprintf("the client ID or secret (%s, %s)", o.Keys.ClientID, o.Keys.Secret)
 }
 
+// TrustAdvice is the fix for an unknown authority, where a client has no settings for TLS.
+const TrustAdvice = "set the environment variable SSL_CERT_FILE to a PEM file with the certificate's authority"
+
 func (o *Options) adviseOnConnection(err error) string {
 	section := o.Keys.Section + ".tls"
 	switch {
+	case o.Keys.Section == "" && errors.As(err, new(x509.UnknownAuthorityError)):
+		return TrustAdvice
+	case o.Keys.Section == "":
+		return "check " + o.Keys.URL
 	case errors.As(err, new(x509.UnknownAuthorityError)):
 		return "name the authority of the token endpoint's certificate in " + section + ".ca"
 	case errors.As(err, new(x509.HostnameError)):

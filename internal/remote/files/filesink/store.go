@@ -60,12 +60,12 @@ type readStore interface {
 // connectStore is openStore without any write or request.
 func connectStore(t *files.Target, server s3store.S3Options, access cloud.Access) (readStore, error) {
 	if cloud.ProviderOf(t.Path) != "" {
-		return cloudstore.ConnectBucket(cloud.Location{URL: t.Path, Access: access})
+		return cloudstore.ConnectBucket(cloud.Location{URL: t.Path, Access: access}, "")
 	}
 	bucket, prefix, ok := t.Bucket()
 	if !ok {
 		return dirStore{filepath.Clean(t.Dir())}, nil
 	}
 	server.Bucket, server.Prefix = bucket, prefix
-	return s3store.ConnectBucket(server, "", "files.path")
+	return s3store.ConnectBucket(server, "", "files.path", s3store.JobSettings)
 }

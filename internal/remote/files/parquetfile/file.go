@@ -24,12 +24,14 @@ type File struct {
 }
 
 // NewFile starts a file. It uses plain encoding and pages of version 1, which old readers know too.
-func NewFile(to io.Writer, columns *parquet.Schema, codec compress.Codec) *File {
+func NewFile(to io.Writer, columns *parquet.Schema, codec compress.Codec, more ...parquet.WriterOption) *File {
 	out := &redirect{to}
-	return &File{out: out, GenericWriter: parquet.NewGenericWriter[any](out, columns,
-		parquet.Compression(codec), parquet.DataPageVersion(1),
+	options := append([]parquet.WriterOption{
+		columns, parquet.Compression(codec), parquet.DataPageVersion(1),
 		parquet.DefaultEncodingFor(parquet.ByteArray, &parquet.Plain), parquet.DataPageStatistics(false),
-		parquet.PageBufferSize(min(max(pagesBytes/len(columns.Columns()), minPage), maxPage)))}
+		parquet.PageBufferSize(min(max(pagesBytes/len(columns.Columns()), minPage), maxPage)),
+	}, more...)
+	return &File{out: out, GenericWriter: parquet.NewGenericWriter[any](out, options...)}
 }
 
 // Reset starts another file with the same buffers.

@@ -1,11 +1,15 @@
-// Package catalog is the client of an Iceberg REST catalog, for one table. It retries nothing but a
-// request whose login was refused, because only its caller can find out what a failed commit did.
+// Package catalog is the client of an Iceberg REST catalog, for one table. It repeats only requests
+// that the catalog has refused, because only its caller can find out what a failed commit did.
+//
+// Catalogs differ in what they demand. The client tells that by the status of a refusal, and knows
+// no catalog by name. icebergtest.Profiles has the differences of the common ones.
 package catalog
 
 import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -16,24 +20,38 @@ import (
 	"strings"
 	"time"
 
+	"github.com/weirstream/weir/internal/base/retryafter"
 	"github.com/weirstream/weir/internal/remote/iceberg"
 	"github.com/weirstream/weir/internal/remote/iceberg/metadata"
+	"github.com/weirstream/weir/internal/remote/oauthtoken"
 )
 
 const (
 	// maxResponseBytes limits a response, and so the metadata of a table.
 	maxResponseBytes = 64 << 20
 	requestTimeout   = 2 * time.Minute
+	// maxPause limits the pause that a catalog can ask for with Retry-After.
+	maxPause = 5 * time.Minute
+	// askAgainAfter is the time for which a catalog that cannot vend credentials is not asked for them.
+	askAgainAfter = 10 * time.Minute
 )
 
 // Client belongs to one goroutine at a time.
 type Client struct {
+	// Now is time.Now except in tests.
+	Now func() time.Time
+
 	target *iceberg.Target
 	http   *http.Client
 	login  *login
 	// settings are the options, merged with the catalog's defaults and overrides. They are nil before
 	// the first response.
 	settings map[string]string
+	// refusedVending is the last time that a load succeeded only without asking for credentials.
+	refusedVending time.Time
+	// Until pausedUntil, each request fails with pauseCause and is not sent.
+	pausedUntil time.Time
+	pauseCause  error
 }
 
 // New returns the client for the table of t. It does no I/O. transport is nil except in tests.
@@ -41,7 +59,7 @@ func New(t *iceberg.Target, transport http.RoundTripper) *Client {
 	if transport == nil {
 		transport = &http.Transport{Proxy: http.ProxyFromEnvironment, IdleConnTimeout: 30 * time.Second}
 	}
-	return &Client{target: t, login: newLogin(t.Catalog, transport), http: &http.Client{
+	return &Client{Now: time.Now, target: t, login: newLogin(t.Catalog, transport), http: &http.Client{
 		Transport: transport, Timeout: requestTimeout,
 		// A redirect would take the headers, which may be secrets, to another server.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
@@ -75,12 +93,16 @@ func (l *Loaded) SettingsFor(location string) map[string]string {
 }
 
 // merged returns the entries of all layers. A later layer wins. The three parts of an S3 login stay
-// together, so that no session token is combined with another layer's key.
+// together, so that no session token is combined with another layer's key. So do the two parts of
+// the encryption.
 func merged(layers ...map[string]string) map[string]string {
 	all := map[string]string{}
 	for _, layer := range layers {
 		if layer[iceberg.S3KeyID] != "" {
 			delete(all, iceberg.S3Session)
+		}
+		if layer[iceberg.S3SSEType] != "" {
+			delete(all, iceberg.S3SSEKey)
 		}
 		maps.Copy(all, layer)
 	}
@@ -93,8 +115,17 @@ func (c *Client) Load(ctx context.Context) (*Loaded, error) {
 	if err := c.configure(ctx); err != nil {
 		return nil, err
 	}
-	l := &Loaded{}
-	if err := c.call(ctx, "load the table", c.tablePath(), nil, l); err != nil {
+	l, r := &Loaded{}, request{action: "load the table", path: c.tablePath()}
+	r.wantsCredentials = c.target.Catalog.Options[iceberg.S3KeyID] == "" && c.Now().Sub(c.refusedVending) >= askAgainAfter
+	err := c.call(ctx, r, l)
+	// Polaris refuses the whole load if it has no credentials to vend.
+	if errors.Is(err, errBadRequest) && r.wantsCredentials {
+		r.wantsCredentials = false
+		if err = c.call(ctx, r, l); err == nil {
+			c.refusedVending = c.Now()
+		}
+	}
+	if err != nil {
 		return nil, err
 	}
 	if l.Metadata == nil {
@@ -104,37 +135,10 @@ func (c *Client) Load(ctx context.Context) (*Loaded, error) {
 	return l, l.Metadata.Prepare()
 }
 
-// Create makes the table, and its namespace if that is missing. It succeeds if the table exists.
-// It must follow a Load.
-func (c *Client) Create(ctx context.Context, table metadata.Creation) error {
-	create := func() error {
-		return unlessConflict(c.call(ctx, "create the table", c.namespacePath()+"/tables", table, nil))
-	}
-	// A user may have the right to create tables, but not namespaces. So the table is tried first.
-	if err := create(); !errors.Is(err, ErrNotFound) {
-		return err
-	}
-	for i := range c.target.Namespace {
-		request := map[string]any{"namespace": c.target.Namespace[:i+1], "properties": map[string]string{}}
-		err := unlessConflict(c.call(ctx, "create the namespace", c.root()+"/namespaces", request, nil))
-		if err != nil && i == len(c.target.Namespace)-1 {
-			return err
-		}
-	}
-	return create()
-}
-
-func unlessConflict(err error) error {
-	if errors.Is(err, ErrConflict) {
-		return nil
-	}
-	return err
-}
-
 // Commit changes the table. After any error, the change may have been applied, or may be applied
 // later. It must follow a Load.
 func (c *Client) Commit(ctx context.Context, commit metadata.Commit) error {
-	return c.call(ctx, "commit", c.tablePath(), commit, nil)
+	return c.call(ctx, request{action: "commit", path: c.tablePath(), body: commit}, nil)
 }
 
 // configure asks the catalog for its settings, once.
@@ -147,7 +151,7 @@ func (c *Client) configure(ctx context.Context) error {
 		path += "?warehouse=" + escape(warehouse)
 	}
 	var config struct{ Defaults, Overrides map[string]string }
-	err := c.call(ctx, "send its configuration", path, nil, &config)
+	err := c.call(ctx, request{action: "send its configuration", path: path}, &config)
 	if errors.Is(err, ErrNotFound) { // callers would take that for a missing table
 		return errors.New(err.Error() + "; check the options uri and warehouse")
 	}
@@ -174,41 +178,44 @@ func (c *Client) namespacePath() string {
 
 func (c *Client) tablePath() string { return c.namespacePath() + "/tables/" + escape(c.target.Table) }
 
-// call posts request, or gets the path if request is nil. It decodes the response into result,
-// unless that is nil. action completes the sentence "the catalog did not".
-func (c *Client) call(ctx context.Context, action, path string, request, result any) (err error) {
-	var body []byte
-	if request != nil {
-		if body, err = json.Marshal(request); err != nil {
-			return err
-		}
-	}
-	err = c.exchange(ctx, path, body, result)
+// request is a GET, or a POST if it has a body.
+type request struct {
+	// action completes the sentence "the catalog did not".
+	action, path string
+	body         any
+	// wantsCredentials asks the catalog to vend credentials for the table's files.
+	wantsCredentials bool
+}
+
+// call decodes the response into result, unless that is nil.
+func (c *Client) call(ctx context.Context, r request, result any) error {
+	err := c.exchange(ctx, r, result)
 	if errors.Is(err, errLogin) && c.login.renew() {
-		err = c.exchange(ctx, path, body, result)
+		err = c.exchange(ctx, r, result)
 	}
 	if err != nil {
-		return fmt.Errorf("the Iceberg catalog did not %s: %w", action, err)
+		return fmt.Errorf("the Iceberg catalog did not %s: %w", r.action, err)
 	}
 	return nil
 }
 
-func (c *Client) exchange(ctx context.Context, path string, body []byte, result any) error {
-	request, err := c.newRequest(ctx, path, body)
+func (c *Client) exchange(ctx context.Context, r request, result any) error {
+	if c.Now().Before(c.pausedUntil) {
+		return c.pauseCause
+	}
+	sent, err := c.newRequest(ctx, r)
 	if err != nil {
 		return err
 	}
-	response, err := c.http.Do(request)
-	if failed, ok := errors.AsType[*url.Error](err); ok {
-		return failed.Err // without the URL
-	} else if err != nil {
-		return err
+	response, err := c.http.Do(sent)
+	if err != nil {
+		return connectionError(err)
 	}
 	defer response.Body.Close()
 
 	limited := &io.LimitedReader{R: response.Body, N: maxResponseBytes}
 	if response.StatusCode/100 != 2 {
-		return statusError(response.StatusCode, limited, secretsOf(request, c.target.Catalog.Options))
+		return c.notePause(response, statusError(response.StatusCode, limited, secretsOf(sent, c.target.Catalog.Options)))
 	}
 	if result != nil {
 		err = json.NewDecoder(limited).Decode(result)
@@ -220,20 +227,46 @@ func (c *Client) exchange(ctx context.Context, path string, body []byte, result 
 	return err
 }
 
-func (c *Client) newRequest(ctx context.Context, path string, body []byte) (*http.Request, error) {
-	method := http.MethodPost
-	if body == nil {
-		method = http.MethodGet
+// connectionError leaves out the URL.
+func connectionError(err error) error {
+	if failed, ok := errors.AsType[*url.Error](err); ok {
+		err = failed.Err
 	}
-	address := strings.TrimSuffix(c.target.Catalog.URI, "/") + path
+	if errors.As(err, new(x509.UnknownAuthorityError)) {
+		return fmt.Errorf("%w; %s", err, oauthtoken.TrustAdvice)
+	}
+	return err
+}
+
+// notePause begins the pause that an overloaded catalog asks for, and returns the failure. The
+// client does not wait itself, so that the status shows the cause, and a stop is not delayed.
+func (c *Client) notePause(response *http.Response, failure error) error {
+	pause := retryafter.Parse(response.Header.Get("Retry-After"), c.Now(), maxPause)
+	if pause == 0 || response.StatusCode != http.StatusTooManyRequests && response.StatusCode/100 != 5 {
+		return failure
+	}
+	c.pausedUntil = c.Now().Add(pause)
+	c.pauseCause = fmt.Errorf("%w; it has asked with Retry-After to get no request before %s",
+		failure, c.pausedUntil.UTC().Format(time.RFC3339))
+	return c.pauseCause
+}
+
+func (c *Client) newRequest(ctx context.Context, from request) (_ *http.Request, err error) {
+	method, body := http.MethodGet, []byte(nil)
+	if from.body != nil {
+		method = http.MethodPost
+		if body, err = json.Marshal(from.body); err != nil {
+			return nil, err
+		}
+	}
+	address := strings.TrimSuffix(c.target.Catalog.URI, "/") + from.path
 	r, err := http.NewRequestWithContext(ctx, method, address, bytes.NewReader(body))
 	if err != nil {
 		return nil, errors.New("the options uri and prefix do not form a valid URL")
 	}
 	r.Header.Set("Content-Type", "application/json")
 	r.Header.Set("User-Agent", "weir")
-	// A catalog that cannot vend credentials may refuse a client that asks for them.
-	if c.target.Catalog.Options[iceberg.S3KeyID] == "" {
+	if from.wantsCredentials {
 		r.Header.Set("X-Iceberg-Access-Delegation", "vended-credentials")
 	}
 	setHeaders(r, c.target.Catalog.Options)

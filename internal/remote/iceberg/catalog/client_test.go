@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -15,6 +16,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/weirstream/weir/internal/remote/iceberg"
 	"github.com/weirstream/weir/internal/remote/iceberg/icebergtest"
@@ -117,6 +119,41 @@ func TestErrorsShowNoSecret(t *testing.T) {
 		if !strings.Contains(text, want) || strings.Contains(text, "hunter") || errors.Is(err, ErrNotFound) {
 			t.Errorf("status %d: got %v, want %q", status, err, want)
 		}
+	}
+}
+
+func TestAnUnknownAuthorityIsExplained(t *testing.T) {
+	server := httptest.NewUnstartedServer(&icebergtest.Catalog{})
+	server.Config.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)
+	server.StartTLS()
+	defer server.Close()
+	for _, o := range []options{nil, {iceberg.Credential: "me:secret"}} {
+		c := New(&iceberg.Target{Catalog: iceberg.Catalog{URI: server.URL, Options: o}}, nil)
+		_, err := c.Load(t.Context())
+		if text := fmt.Sprint(err); !strings.Contains(text, "SSL_CERT_FILE") || strings.Contains(text, ".tls") {
+			t.Errorf("with %v, got %v", o, err)
+		}
+		c.Close()
+	}
+}
+
+func TestACatalogThatCannotVendIsAskedOnlyNowAndThen(t *testing.T) {
+	asked, now := 0, time.Unix(1_800_000_000, 0)
+	c := connect(t, nil, func(w http.ResponseWriter, r *http.Request) bool {
+		isAsked := r.Header.Get("X-Iceberg-Access-Delegation") != ""
+		if isAsked {
+			asked++
+			w.WriteHeader(http.StatusBadRequest)
+		}
+		return isAsked
+	})
+	c.Now = func() time.Time { return now }
+	for range 4 {
+		load(t, c)
+		now = now.Add(askAgainAfter / 2)
+	}
+	if asked != 2 {
+		t.Errorf("the catalog was asked %d times, want 2", asked)
 	}
 }
 

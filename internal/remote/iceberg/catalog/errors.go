@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -15,9 +16,11 @@ var (
 	// ErrNotFound means that the table or its namespace does not exist.
 	ErrNotFound = errors.New("404 Not Found")
 	// ErrConflict means that a requirement of a commit did not hold, or that a name is taken.
+	// Lakekeeper also refuses a property with it.
 	ErrConflict = errors.New("409 Conflict")
 
-	errLogin = errors.New("the login was refused")
+	errBadRequest = errors.New("400 Bad Request")
+	errLogin      = errors.New("the login was refused")
 )
 
 const (
@@ -28,13 +31,14 @@ const (
 )
 
 // statusError describes a response that is no success. It shows only the message of an error in the
-// protocol's form, and removes secrets from that.
+// protocol's form or in that of AWS, and removes secrets from that.
 func statusError(status int, body io.Reader, secrets []string) error {
 	var reply struct {
-		Error struct{ Message string }
+		Error   struct{ Message string }
+		Message string
 	}
 	_ = json.NewDecoder(io.LimitReader(body, maxErrorBytes)).Decode(&reply) // a proxy may send any text
-	message := reply.Error.Message
+	message := cmp.Or(reply.Error.Message, reply.Message)
 	for _, secret := range secrets {
 		if secret != "" {
 			message = strings.ReplaceAll(message, secret, "***")
@@ -45,6 +49,8 @@ func statusError(status int, body io.Reader, secrets []string) error {
 	}
 
 	switch status {
+	case http.StatusBadRequest:
+		return fmt.Errorf("%w%s", errBadRequest, message)
 	case http.StatusNotFound:
 		return fmt.Errorf("%w%s", ErrNotFound, message)
 	case http.StatusConflict:

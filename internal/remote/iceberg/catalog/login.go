@@ -48,7 +48,6 @@ func newTokens(c iceberg.Catalog, transport http.RoundTripper) *oauthtoken.Clien
 		Transport: catalogHeaders{transport, root, c.Options},
 		Keys: oauthtoken.Keys{
 			URL: iceberg.TokenURI, ClientID: iceberg.Credential, Secret: iceberg.Credential, Scopes: iceberg.Scope,
-			Section: "iceberg.catalog",
 		},
 	})
 }

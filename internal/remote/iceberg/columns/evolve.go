@@ -10,6 +10,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/remote/iceberg"
+	"github.com/weirstream/weir/internal/remote/iceberg/datafile"
 	"github.com/weirstream/weir/internal/remote/iceberg/metadata"
 )
 
@@ -60,9 +61,14 @@ func (e *evolution) record(prefix string, have []ice.NestedField, want []schema.
 	}
 
 	for i, c := range have {
-		if _, ok := written[i]; !ok && (c.Required || c.WriteDefault != nil) {
-			e.refuse("the table's column %s%s is required or has a default, but the job does not write it; "+
-				"add it to the sink's columns", prefix, c.Name)
+		switch _, isWritten := written[i]; {
+		case isWritten, !datafile.Default(c.Type, c.WriteDefault).IsNull():
+		case c.WriteDefault != nil:
+			e.refuse("the table's column %s%s has a default that Weir cannot write; "+
+				"add it to the sink's columns, or drop the default", prefix, c.Name)
+		case c.Required:
+			e.refuse("the table's column %s%s is required, but the job does not write it; add it to the sink's columns",
+				prefix, c.Name)
 		}
 	}
 	return columns

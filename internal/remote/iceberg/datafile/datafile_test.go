@@ -97,12 +97,24 @@ func TestAnOldFileIsReadInTheNewSchema(t *testing.T) {
 		"now required":     column(2, "items", items, true),
 		"moved":            column(5, "tag", "int", false),
 		"needed":           column(9, "partition", "int", false),
-		"with a default":   `{"id":8,"name":"n","type":"int","required":false,"initial-default":1}`,
+		"inexact default":  `{"id":8,"name":"n","type":"long","required":false,"initial-default":9007199254740993}`,
 		"new and required": column(8, "n", "int", true),
 	} {
 		if _, err := read(layoutOf(t, fields), file, 9); !errors.Is(err, ErrForeign) {
 			t.Errorf("%s: got %v", name, err)
 		}
+	}
+}
+
+func TestAFileWithAnOmittedColumnIsNotCopied(t *testing.T) {
+	id := column(1, "id", "int", true)
+	file, _ := write(t, layoutOf(t, id+","+column(2, "doc", "binary", true)), nil,
+		parquet.Row{parquet.Int32Value(7), parquet.ByteArrayValue([]byte("x")).Level(0, 0, 1)})
+	if _, err := read(layoutOf(t, id+","+column(2, "doc", "geometry", false)), file); !errors.Is(err, ErrForeign) {
+		t.Errorf("got %v", err)
+	}
+	if got, err := read(layoutOf(t, id+","+column(3, "other", "variant", false)), file); got != "0:0:0:7 \n" {
+		t.Errorf("got %q, %v", got, err)
 	}
 }
 

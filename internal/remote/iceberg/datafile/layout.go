@@ -22,6 +22,9 @@ type Layout struct {
 	Leaves []*Leaf
 	Root   *Node
 	file   *parquet.Schema
+	// has holds the field IDs of all nodes, and omitted the names of the other columns by their IDs.
+	has     map[int]bool
+	omitted map[int]string
 }
 
 // Node is a column at any depth.
@@ -63,9 +66,10 @@ func (s step) defines() int {
 	return 0
 }
 
-// NewLayout fails if a column has a type that the package cannot write.
+// NewLayout omits each column with a type that the package cannot write.
 func NewLayout(columns []ice.NestedField) (*Layout, error) {
-	l := &Layout{Root: &Node{NestedField: ice.NestedField{Type: &ice.StructType{FieldList: columns}, Required: true}}}
+	l := &Layout{has: map[int]bool{}, omitted: map[int]string{}}
+	l.Root = &Node{NestedField: ice.NestedField{Type: &ice.StructType{FieldList: l.writable(columns)}, Required: true}}
 	group, err := l.describe(l.Root, "", nil)
 	if err != nil {
 		return nil, err
@@ -88,7 +92,7 @@ func (l *Layout) LeafOf(id int) int {
 func (l *Layout) describe(n *Node, path string, steps []step) (parquet.Node, error) {
 	nested, isNested := n.Type.(ice.NestedType)
 	if !isNested {
-		return l.addLeaf(n, path, steps)
+		return l.addLeaf(n, path, steps), nil
 	}
 	_, isStruct := nested.(*ice.StructType)
 	if !isStruct {
@@ -125,6 +129,7 @@ func (l *Layout) addChild(parent *Node, f ice.NestedField, path string, steps []
 		path += "."
 	}
 	n := &Node{NestedField: f, First: len(l.Leaves)}
+	l.has[f.ID] = true
 	own := step{id: f.ID, optional: !f.Required, hasDefault: f.InitialDefault != nil}
 	described, err := l.describe(n, path+f.Name, append(steps[:len(steps):len(steps)], own))
 	if err != nil {
@@ -137,11 +142,8 @@ func (l *Layout) addChild(parent *Node, f ice.NestedField, path string, steps []
 	return parquet.FieldID(described, f.ID), nil
 }
 
-func (l *Layout) addLeaf(n *Node, path string, steps []step) (parquet.Node, error) {
+func (l *Layout) addLeaf(n *Node, path string, steps []step) parquet.Node {
 	described := primitiveNode(n.Type)
-	if described == nil {
-		return nil, fmt.Errorf("the table's column %s has the type %s, which Weir cannot write", path, n.Type)
-	}
 	leaf := &Leaf{
 		NestedField: n.NestedField, Path: path, Kind: described.Type().Kind(), Size: described.Type().Length(), steps: steps,
 	}
@@ -153,5 +155,5 @@ func (l *Layout) addLeaf(n *Node, path string, steps []step) (parquet.Node, erro
 	if n.ID == PathID {
 		described = parquet.Encoded(described, &parquet.RLEDictionary)
 	}
-	return described, nil
+	return described
 }

@@ -23,8 +23,9 @@ var ErrForeign = errors.New("the file has a form that Weir does not read")
 // A leaf that the file lacks is null wherever its parent is present. It takes that structure from
 // the column that shares most of its ancestors.
 type projection struct {
-	// source is the index of the file's column, or -1 if the leaf is null in every row.
-	source int
+	// source is the index of the file's column, or -1 if the leaf has the value constant in every row.
+	source   int
+	constant parquet.Value
 	// definitions maps the source's definition levels. -1 marks a null in a required column.
 	definitions []int
 	// depth is the number of lists and maps that are around both the leaf and the source.
@@ -53,9 +54,8 @@ func columnsBelow(parent *parquet.Column, steps []step) (leaves []fileColumn) {
 func (l *Layout) project(root *parquet.Column, needed []int) ([]projection, error) {
 	columns := columnsBelow(root, nil)
 	for _, c := range columns {
-		// A repeated node is either the group inside a list or a map, or a list in a legacy form.
-		if c.Repeated() || slices.ContainsFunc(c.steps, func(s step) bool { return !s.repeated && s.id <= 0 }) {
-			return nil, fmt.Errorf("%w: a column has no field ID, or is a list of two levels", ErrForeign)
+		if err := l.checkColumn(c); err != nil {
+			return nil, err
 		}
 	}
 	projections := make([]projection, len(l.Leaves))
@@ -82,6 +82,9 @@ func (l *Leaf) project(columns []fileColumn, isNeeded bool) (p projection, ok bo
 		}
 	}
 
+	if initial := Default(l.Type, l.InitialDefault); shared == 0 && len(l.steps) == 1 && !initial.IsNull() {
+		return projection{source: -1, constant: initial.Level(0, l.Definition, 0)}, !isNeeded
+	}
 	if shared == len(l.steps) {
 		p.convert, ok = l.conversionFrom(source.Type())
 	} else {
@@ -133,7 +136,6 @@ func (l *Leaf) conversionFrom(stored parquet.Type) (convert func(parquet.Value) 
 	if logical := stored.LogicalType(); logical != nil {
 		meaning = logical.Value
 	}
-	kind := stored.Kind()
 	switch t := l.Type.(type) {
 	case ice.DecimalType:
 		decimal, is := meaning.(*format.DecimalType)
@@ -141,11 +143,20 @@ func (l *Leaf) conversionFrom(stored parquet.Type) (convert func(parquet.Value) 
 	case ice.TimestampType, ice.TimestampTzType:
 		timestamp, is := meaning.(*format.TimestampType)
 		return nil, is && isMicros(timestamp.Unit)
+	case ice.TimestampNsType, ice.TimestampTzNsType:
+		timestamp, is := meaning.(*format.TimestampType)
+		return nil, is && isNanos(timestamp.Unit)
 	case ice.TimeType:
 		clock, is := meaning.(*format.TimeType)
 		return nil, is && isMicros(clock.Unit)
 	}
 
+	return l.promotionFrom(stored, meaning)
+}
+
+// promotionFrom is conversionFrom for the types without a scale or a unit.
+func (l *Leaf) promotionFrom(stored parquet.Type, meaning any) (convert func(parquet.Value) parquet.Value, ok bool) {
+	kind := stored.Kind()
 	switch integer, is := meaning.(*format.IntType); {
 	case is && !integer.IsSigned:
 		return nil, false
@@ -159,6 +170,11 @@ func (l *Leaf) conversionFrom(stored parquet.Type) (convert func(parquet.Value) 
 
 func isMicros(unit format.TimeUnit) bool {
 	_, is := unit.Value.(*format.MicroSeconds)
+	return is
+}
+
+func isNanos(unit format.TimeUnit) bool {
+	_, is := unit.Value.(*format.NanoSeconds)
 	return is
 }
 

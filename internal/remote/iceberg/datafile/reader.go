@@ -13,8 +13,8 @@ import (
 const readBytes, minRead, maxRead = 8 << 20, 4 << 10, 2 << 20
 
 // Read calls each with the rows of a file from any writer, in order, arranged as in l. A row is
-// valid during the call. A column that the file lacks is null, unless its ID is in needed. The
-// error is ErrForeign if the file has a form that could be misread.
+// valid during the call. A column that the file lacks has its initial default or is null, unless its
+// ID is in needed. The error is ErrForeign if the file has a form that could be misread.
 func (l *Layout) Read(
 	from io.ReaderAt, size int64, needed []int, each func(position int64, row parquet.Row) error,
 ) error {
@@ -88,7 +88,7 @@ type columnReader struct {
 // appendRow appends the values of the next row, for the column with the given index.
 func (c *columnReader) appendRow(row parquet.Row, column int) (parquet.Row, error) {
 	if c.pages == nil {
-		return append(row, parquet.Value{}.Level(0, 0, column)), nil
+		return append(row, c.constant.Level(0, c.constant.DefinitionLevel(), column)), nil
 	}
 	for isFirst := true; ; isFirst = false {
 		switch err := c.fill(); {

@@ -54,6 +54,10 @@ func primitiveNode(t ice.Type) parquet.Node {
 		return parquet.TimestampAdjusted(parquet.Microsecond, false)
 	case ice.TimestampTzType:
 		return parquet.TimestampAdjusted(parquet.Microsecond, true)
+	case ice.TimestampNsType:
+		return parquet.TimestampAdjusted(parquet.Nanosecond, false)
+	case ice.TimestampTzNsType:
+		return parquet.TimestampAdjusted(parquet.Nanosecond, true)
 	case ice.DecimalType:
 		return parquet.Decimal(t.Scale(), t.Precision(), decimalStorage(t.Precision()))
 	}

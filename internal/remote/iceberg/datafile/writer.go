@@ -27,13 +27,16 @@ type Writer struct {
 
 // NewWriter returns a writer that follows the table's properties for compression and metrics.
 func (l *Layout) NewWriter(properties map[string]string) *Writer {
-	w := &Writer{
-		file:  parquetfile.NewFile(io.Discard, l.file, codecOf(properties["write.parquet.compression-codec"])),
-		batch: make([][]parquet.Value, len(l.Leaves)),
-	}
+	w := &Writer{batch: make([][]parquet.Value, len(l.Leaves))}
+	var options []parquet.WriterOption
 	for i, leaf := range l.Leaves {
 		w.metrics = append(w.metrics, metrics{leaf: leaf, mode: modeOf(leaf, i, properties)})
+		// Java would also skip row groups by its signed order; see metrics.bounds.
+		if _, isUUID := leaf.Type.(ice.UUIDType); isUUID {
+			options = append(options, parquet.SkipPageBounds(l.file.Columns()[i]...))
+		}
 	}
+	w.file = parquetfile.NewFile(io.Discard, l.file, codecOf(properties["write.parquet.compression-codec"]), options...)
 	return w
 }
 

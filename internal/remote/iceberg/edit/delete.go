@@ -16,15 +16,10 @@ import (
 	"github.com/weirstream/weir/internal/remote/iceberg/table"
 )
 
-var errEqualityDeletes = errors.New("the table has equality deletes, which a sink with a key does not read; " +
-	"stop their writer, and compact the table with another engine")
-
 // DeleteKeys deletes the rows of the head that have one of the sorted keys. Each data file keeps at
-// most one delete file of its own.
+// most one delete file of its own. A row that an equality delete has removed may be deleted once
+// more, and such a delete never concerns the rows of a later commit.
 func (e *Edit) DeleteKeys(ctx context.Context, c *table.Contents, keys []keyindex.Hash) error {
-	if c.HasEqualityDeletes {
-		return errEqualityDeletes
-	}
 	for _, data := range c.Data {
 		if err := e.index(ctx, data); err != nil {
 			return err
@@ -104,10 +99,7 @@ func (e *Edit) deletePositions(
 		e.Remove(data)
 		return nil
 	case strings.EqualFold(e.table.Properties["write.merge.mode"], "copy-on-write"):
-		e.Remove(data)
-		return e.addCopy(ctx, data.Partition, func(add func(parquet.Row) error) error {
-			return e.copyRows(ctx, data, all, add)
-		})
+		return e.replaceByCopy(ctx, c, data, all)
 	case e.table.Version >= 3:
 		return e.addVector(ctx, data, all)
 	case e.positions == nil:
@@ -116,6 +108,23 @@ func (e *Edit) deletePositions(
 	return e.addParquet(ctx, e.positions, data.Partition, data.Location, func(add func(parquet.Row) error) error {
 		return deletes.Rows(data.Location, all, add)
 	})
+}
+
+// replaceByCopy replaces data by a file without the deleted rows.
+func (e *Edit) replaceByCopy(ctx context.Context, c *table.Contents, data *table.File, all *deletes.Positions) error {
+	const fix = "set the table's property write.merge.mode to merge-on-read"
+	if c.HasEqualityDeletes(data) {
+		return fmt.Errorf("%s may have equality deletes, which Weir does not read; "+
+			"rewrite all data files of its partition with another engine, or %s", data.Location, fix)
+	}
+	e.Remove(data)
+	err := e.addCopy(ctx, data.Partition, func(add func(parquet.Row) error) error {
+		return e.copyRows(ctx, data, all, add)
+	})
+	if errors.Is(err, datafile.ErrForeign) {
+		return fmt.Errorf("%w; %s", err, fix)
+	}
+	return err
 }
 
 func (e *Edit) addVector(ctx context.Context, data *table.File, positions *deletes.Positions) error {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 
 	"github.com/parquet-go/parquet-go"
 
@@ -18,7 +19,7 @@ func EachRow(ctx context.Context, t *table.Table, l *datafile.Layout, visit func
 	if err != nil {
 		return err
 	}
-	if c.HasEqualityDeletes {
+	if slices.ContainsFunc(c.Data, c.HasEqualityDeletes) {
 		return errors.New("the table has equality deletes, which Weir cannot read; compact it with another engine")
 	}
 

@@ -26,7 +26,7 @@ func (e *FileError) Error() string { return e.Cause.Error() }
 func (e *FileError) Unwrap() error { return e.Cause }
 
 // Merge replaces data files of one partition, and their deletes, by one file with their live rows.
-// c must have no equality deletes.
+// No equality delete may concern them.
 func (e *Edit) Merge(ctx context.Context, c *table.Contents, files []*table.File) error {
 	return e.addCopy(ctx, files[0].Partition, func(add func(parquet.Row) error) error {
 		for _, data := range files {

@@ -53,6 +53,8 @@ type Table struct {
 	Head          int64             `json:"current-snapshot-id"`
 	Snapshots     []*Snapshot       `json:"snapshots"`
 	Refs          map[string]Ref    `json:"refs"`
+	SortOrderID   int               `json:"default-sort-order-id"`
+	SortOrders    []Object          `json:"sort-orders"`
 }
 
 // Snapshot is a snapshot of a Table.
@@ -117,6 +119,11 @@ func (c *Catalog) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	status, reply := c.serve(r.Method, r.URL.Path, body)
+	respond(w, status, reply)
+}
+
+// respond sends reply, which may be an error, as JSON.
+func respond(w http.ResponseWriter, status int, reply any) {
 	if err, failed := reply.(error); failed {
 		reply = Object{"error": Object{"message": err.Error(), "type": "Exception", "code": status}}
 	}
@@ -162,6 +169,7 @@ func (c *Catalog) Create(request string) error {
 
 func (c *Catalog) create(body []byte) error {
 	request := struct {
+		Location   string
 		Schema     Object
 		Spec       Object `json:"partition-spec"`
 		Properties map[string]string
@@ -171,7 +179,8 @@ func (c *Catalog) create(body []byte) error {
 	}
 	c.tables++
 	c.Table = &Table{
-		Version: int(cmp.Or(request.Properties["format-version"], "2")[0] - '0'), Location: c.Location,
+		Version:  int(cmp.Or(request.Properties["format-version"], "2")[0] - '0'),
+		Location: cmp.Or(request.Location, c.Location), SortOrders: []Object{{"order-id": 0, "fields": []any{}}},
 		UUID: fmt.Sprintf("00000000-0000-4000-8000-%012d", c.tables), LastUpdated: 1, Head: -1,
 		LastColumn: highestID(request.Schema), LastPartition: 999 + len(request.Spec["fields"].([]any)),
 		Schemas: []Object{request.Schema}, Specs: []Object{request.Spec}, Properties: request.Properties,

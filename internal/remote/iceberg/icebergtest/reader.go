@@ -17,6 +17,9 @@ import (
 // Reader reads the snapshots of a table with flat columns in a local directory. It remembers what
 // it has decoded, because files never change. Its zero value is ready.
 type Reader struct {
+	// ReadFile, unless it is nil, reads the files from another place than the local disk.
+	ReadFile func(location string) ([]byte, error)
+
 	scans     map[string]*Scan
 	manifests map[string][]ice.ManifestEntry
 	rows      map[string][]Row
@@ -36,6 +39,13 @@ type Scan struct {
 
 // PathOf returns the local path of a location.
 func PathOf(location string) string { return strings.TrimPrefix(location, "file://") }
+
+func (r *Reader) read(path string) ([]byte, error) {
+	if r.ReadFile != nil {
+		return r.ReadFile(path)
+	}
+	return os.ReadFile(path)
+}
 
 // Scan fails for a snapshot that breaks a rule of the sink, such as one delete file for each data
 // file.
@@ -92,7 +102,7 @@ func targetOf(d ice.DataFile) string {
 }
 
 func (r *Reader) entries(s *Snapshot, scan *Scan) (all []ice.ManifestEntry, _ error) {
-	content, err := os.ReadFile(PathOf(s.List))
+	content, err := r.read(PathOf(s.List))
 	if err != nil {
 		return nil, err
 	}
@@ -100,7 +110,7 @@ func (r *Reader) entries(s *Snapshot, scan *Scan) (all []ice.ManifestEntry, _ er
 	for _, m := range list {
 		path := PathOf(m.FilePath())
 		if _, known := r.manifests[path]; !known {
-			content, err := os.ReadFile(path)
+			content, err := r.read(path)
 			if err != nil {
 				return nil, err
 			}
@@ -130,7 +140,7 @@ func (r *Reader) addRows(scan *Scan, d ice.DataFile, deleted []uint32) error {
 
 func (r *Reader) positions(d ice.DataFile) (positions []uint32, _ error) {
 	if d.FileFormat() == ice.PuffinFile {
-		content, err := os.ReadFile(PathOf(d.FilePath()))
+		content, err := r.read(PathOf(d.FilePath()))
 		if err != nil {
 			return nil, err
 		}
@@ -155,7 +165,7 @@ func (r *Reader) parquetRows(d ice.DataFile) (rows []Row, _ error) {
 	if known := r.rows[d.FilePath()]; known != nil {
 		return known, nil
 	}
-	content, err := os.ReadFile(PathOf(d.FilePath()))
+	content, err := r.read(PathOf(d.FilePath()))
 	if err != nil {
 		return nil, err
 	}

@@ -3,9 +3,12 @@ package icesink
 import (
 	"context"
 	"errors"
+	"slices"
 
+	ice "github.com/apache/iceberg-go"
 	"github.com/parquet-go/parquet-go"
 
+	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/remote/destination/readback"
 	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 	"github.com/weirstream/weir/internal/remote/files/parquetfile"
@@ -78,11 +81,18 @@ func (s *Sink) loadComparable(ctx context.Context, id record.TopicID) (*table.Ta
 
 // addRows adds the rows that the table has, and those that it should have.
 func (s *Sink) addRows(ctx context.Context, c *readback.Comparison, t *table.Table) error {
-	layout, err := datafile.NewLayout(t.Schema.Fields())
+	// Only the job's columns are read, because other programs' files may have types that Weir does not know.
+	var own []ice.NestedField
+	all := t.Schema.Fields()
+	for _, f := range s.Target.Fields {
+		own = append(own, all[columns.Find(all, f.Name)])
+	}
+	slices.SortFunc(own, func(a, b ice.NestedField) int { return columns.Find(all, a.Name) - columns.Find(all, b.Name) })
+	layout, err := datafile.NewLayout(own)
 	if err != nil {
 		return err
 	}
-	names := s.namesOfOwnColumns(layout, t)
+	names := s.namesOfOwnLeaves(layout)
 
 	var text []byte
 	err = edit.EachRow(ctx, t, layout, func(row parquet.Row) error {
@@ -93,7 +103,10 @@ func (s *Sink) addRows(ctx context.Context, c *readback.Comparison, t *table.Tab
 		return err
 	}
 
-	shredder := shred.New(layout, s.Target)
+	if layout, err = datafile.NewLayout(all); err != nil {
+		return err
+	}
+	shredder, names := shred.New(layout, s.Target), s.namesOfOwnLeaves(layout)
 	return c.EachBefore(ctx, t.Offsets.Next, func(r *record.Record) error {
 		row, refusal := shredder.Row(r.Value)
 		if refusal != nil { // the record is among the rejects
@@ -104,14 +117,26 @@ func (s *Sink) addRows(ctx context.Context, c *readback.Comparison, t *table.Tab
 	})
 }
 
-// namesOfOwnColumns returns the path of each leaf that the job writes, and "" for the others.
-func (s *Sink) namesOfOwnColumns(layout *datafile.Layout, t *table.Table) []string {
+// namesOfOwnLeaves returns the path of each leaf that the job writes, and "" for the others.
+func (s *Sink) namesOfOwnLeaves(layout *datafile.Layout) []string {
 	names := make([]string, len(layout.Leaves))
-	for _, f := range s.Target.Fields {
-		column := layout.Root.Children[columns.Find(t.Schema.Fields(), f.Name)]
-		for i := column.First; i < column.End; i++ {
-			names[i] = layout.Leaves[i].Path
+	var visit func(*datafile.Node, *schema.Type)
+	visit = func(n *datafile.Node, written *schema.Type) {
+		switch t := n.Type.(type) {
+		case *ice.StructType:
+			for _, f := range written.Fields {
+				visit(n.Children[columns.Find(t.FieldList, f.Name)], f.Type)
+			}
+		case *ice.ListType, *ice.MapType:
+			// The first leaf is the key of a map.
+			if len(n.Children) > 1 {
+				names[n.First] = layout.Leaves[n.First].Path
+			}
+			visit(n.Children[len(n.Children)-1], written.Element)
+		default:
+			names[n.First] = layout.Leaves[n.First].Path
 		}
 	}
+	visit(layout.Root, &schema.Type{Kind: schema.Record, Fields: s.Target.Fields})
 	return names
 }

@@ -43,6 +43,22 @@ func (l lakeLog) wantCounts(want string, since ...int64) {
 	}
 }
 
+func TestColumnsThatTheJobDoesNotWriteAreNotCompared(t *testing.T) {
+	l := newLake(t)
+	l.must(l.catalog.Create(`{"properties":{"format-version":"3"},"schema":{"type":"struct","schema-id":0,"fields":[
+		{"id":1,"name":"doc","type":"variant","required":false},{"id":2,"name":"n","type":"long","required":false},
+		{"id":3,"name":"shop","type":"string","required":false},{"id":4,"name":"id","type":"long","required":false}]}}`))
+	l.order(0, "north", 1)
+	l.must(l.start().deliver())
+	l.addColumns(`{"id":10,"name":"state","type":"string","required":false,"write-default":"new"}`)
+	l.order(1, "south", 2)
+	l.must(l.start().deliver())
+	log := lakeLog{lake: l}
+	log.wantCounts("2 0 0 0 0")
+	l.records[0][0].Value = []byte(`{"id":7,"shop":"north","n":1}`)
+	log.wantCounts("1 1 1 0 0")
+}
+
 // The test changes the topic, which the comparison cannot tell from a change of the table.
 func TestATableIsComparedWithItsTopic(t *testing.T) {
 	l := newLake(t)

@@ -1,6 +1,7 @@
 package icesink
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -54,11 +55,17 @@ func (s *Sink) create(ctx context.Context) (*table.Table, error) {
 	c := metadata.Creation{Name: s.Target.Table, Schema: schema, Spec: spec, Properties: propertiesOf(s.Target)}
 	c.Location = c.Properties["location"]
 	delete(c.Properties, "location")
-	if err := s.client.Catalog.Create(ctx, c); err != nil {
-		return nil, err
+	refusal := s.client.Catalog.Create(ctx, c)
+	if refusal == nil {
+		s.Logger.Info("the Iceberg table was created", "table", s.Target.Table)
+	} else if !errors.Is(refusal, catalog.ErrConflict) {
+		return nil, refusal
 	}
-	s.Logger.Info("the Iceberg table was created", "table", s.Target.Table)
-	return s.client.Load(ctx)
+	t, err := s.client.Load(ctx)
+	if refusal != nil && errors.Is(err, catalog.ErrNotFound) {
+		return nil, refusal
+	}
+	return t, err
 }
 
 // propertiesOf returns the properties of a new table.
@@ -66,9 +73,11 @@ func propertiesOf(t *iceberg.Target) map[string]string {
 	// Each snapshot makes every load of the table larger, so frequent commits get a shorter history.
 	const keptCommits = 1440
 	history := min(max(keptCommits*t.CommitInterval, time.Hour), 24*time.Hour)
-	properties := map[string]string{
-		"format-version": "2", "write.metadata.delete-after-commit.enabled": "true",
-		maintain.CreatedProperty: "true", maintain.MaxAgeProperty: strconv.FormatInt(history.Milliseconds(), 10),
+	properties := map[string]string{"format-version": "2", maintain.CreatedProperty: "true"}
+	// Otherwise the retention is up to another program. S3 Tables expires nothing once a table has its own.
+	if t.Maintains {
+		properties[maintain.MaxAgeProperty] = strconv.FormatInt(history.Milliseconds(), 10)
+		properties["write.metadata.delete-after-commit.enabled"] = "true"
 	}
 	maps.Copy(properties, t.Properties)
 	return properties
@@ -148,17 +157,20 @@ func (s *Sink) adopt(ctx context.Context, t *table.Table) (*format, error) {
 
 // evolve returns a state of the table that has the job's columns.
 func (s *Sink) evolve(ctx context.Context, t *table.Table) (*table.Table, error) {
+	var refusal error
 	for try := 1; ; try++ {
 		schema, err := columns.Evolve(t.Table, s.Target)
 		if schema == nil {
 			return t, err
 		}
 		if try > maxTries {
-			return nil, errors.New("the catalog does not keep the job's new columns; add them to the table yourself")
+			return nil, fmt.Errorf("%w; add the job's new columns to the table yourself",
+				cmp.Or(refusal, errors.New("the catalog does not keep the table's new schema")))
 		}
 		s.Logger.Info("adding or widening columns of the Iceberg table", "table", s.Target.Table)
-		if err := t.Catalog.Commit(ctx, t.SetSchema(schema)); err != nil && !errors.Is(err, catalog.ErrConflict) {
-			return nil, err
+		refusal = t.Catalog.Commit(ctx, t.SetSchema(schema))
+		if refusal != nil && !errors.Is(refusal, catalog.ErrConflict) {
+			return nil, refusal
 		}
 		if t, err = s.client.Load(ctx); err != nil {
 			return nil, err

@@ -62,6 +62,7 @@ func TestPyIcebergAgrees(t *testing.T) {
 		"vectors":       {"name truncate[2],cents truncate[50],instant year", "3", "merge-on-read"},
 		"copy on write": {"uuid bucket[4],wide identity,local identity", "2", "copy-on-write"},
 		"other fields":  {partitions: "clock identity,small truncate[10],name bucket[3],date identity", version: "3"},
+		"decimals":      {"cents identity,money truncate[7],wide identity,raw identity", "2", "merge-on-read"},
 		"one partition": {version: "2", mode: "merge-on-read"},
 	} {
 		t.Run(name, func(t *testing.T) {

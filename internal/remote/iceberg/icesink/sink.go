@@ -73,6 +73,7 @@ func New(o Options) *Sink {
 		Catalog: catalog.New(o.Target, o.Transport), Storage: storage.New(o.Access), Topic: o.Topic,
 		Now: o.Now, Unmerged: s.warnOfMaintenance,
 	}
+	s.client.Catalog.Now = o.Now
 	return s
 }
 

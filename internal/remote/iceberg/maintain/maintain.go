@@ -42,7 +42,7 @@ type Maintainer struct {
 
 // Step does a bounded amount of work on a table that was just loaded. A failure harms nothing.
 func (m *Maintainer) Step(ctx context.Context, t *table.Table, now time.Time) error {
-	mayDelete := !strings.EqualFold(t.Properties["gc.enabled"], "false")
+	mayDelete := ownsFiles(t)
 	expires := mayDelete && (m.Target.Expires || m.Target.Maintains && t.Properties[CreatedProperty] == "true")
 	if !expires && len(t.Snapshots) >= manySnapshots {
 		m.growing.Warn(m.Logger, "the table's metadata keeps growing; expire its snapshots, or let the sink do that",
@@ -67,6 +67,12 @@ func (m *Maintainer) Step(ctx context.Context, t *table.Table, now time.Time) er
 	return errors.Join(failed...)
 }
 
+// ownsFiles reports whether a file is unused if no snapshot of t has it. Nessie shows only the head,
+// while its other commits and branches need further files.
+func ownsFiles(t *table.Table) bool {
+	return !strings.EqualFold(t.Properties["gc.enabled"], "false") && t.Properties["nessie.commit.id"] == ""
+}
+
 // expire waits until a sixteenth of the snapshots is due, so that a sweep is worth its listing.
 func (m *Maintainer) expire(ctx context.Context, t *table.Table, now time.Time) error {
 	ids := expired(t.Table, now)
@@ -82,14 +88,12 @@ func (m *Maintainer) compact(ctx context.Context, t *table.Table, now time.Time)
 	if err != nil {
 		return err
 	}
-	if contents.HasEqualityDeletes {
-		return errors.New("the table has equality deletes, so another engine must merge its files")
-	}
 	mark := t.Mark()
 	groups := plan(t, contents, now, func(f *table.File) bool {
 		// Other programs may have sorted their files. With a key, the sink must bound their deletes
 		// anyway.
-		return !m.unreadable[f.Location] && (len(m.Target.Key) > 0 || table.NumberIn(f.Location, mark) > 0)
+		return !m.unreadable[f.Location] && !contents.HasEqualityDeletes(f) &&
+			(len(m.Target.Key) > 0 || table.NumberIn(f.Location, mark) > 0)
 	})
 	if len(groups) == 0 && len(contents.Dangling) == 0 {
 		return nil

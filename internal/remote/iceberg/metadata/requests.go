@@ -9,6 +9,8 @@ type Creation struct {
 	Schema     *ice.Schema       `json:"schema"`
 	Spec       ice.PartitionSpec `json:"partition-spec"`
 	Properties map[string]string `json:"properties"`
+	// Staged is always false. The protocol lets a client leave it out, but Nessie and S3 Tables do not.
+	Staged bool `json:"stage-create"`
 }
 
 // Commit is a change that the catalog applies atomically, and only if all requirements hold.

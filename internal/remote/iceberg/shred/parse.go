@@ -42,6 +42,10 @@ func newParser(leaf *datafile.Leaf, rounds, cutsTimes bool) parquetfile.Parser {
 	case ice.DecimalType:
 		decimal := schema.Type{Kind: schema.Decimal, Precision: t.Precision(), Scale: t.Scale(), Quotient: rounds}
 		return refine(decimal, func(v parquet.Value) (parquet.Value, bool) { return leaf.FromUnscaled(v), true })
+	case ice.TimestampNsType:
+		return parquetfile.NewParser(&schema.Type{Kind: schema.LocalTimestamp, Scale: nanos}, false)
+	case ice.TimestampTzNsType:
+		return parquetfile.NewParser(&schema.Type{Kind: schema.Timestamp, Scale: nanos}, false)
 	case ice.TimeType:
 		const perMicro, perDay = 1e3, 24 * 60 * 60 * 1e9
 		return refine(schema.Type{Kind: schema.Time, Scale: nanos}, func(v parquet.Value) (parquet.Value, bool) {

@@ -62,6 +62,8 @@ type node struct {
 	found [][]byte
 	// parse is nil for a nested type.
 	parse parquetfile.Parser
+	// fallback is the default of a column that the job does not write, or null.
+	fallback parquet.Value
 }
 
 // New returns the Shredder for a table whose schema needs no columns.Evolve.
@@ -102,6 +104,9 @@ func (s *Shredder) newNode(layout *datafile.Layout, column *datafile.Node, writt
 		child.field = f.Name
 		if f.Type == nil && !s.target.Declared {
 			child.field = child.Name
+		}
+		if f.Type == nil {
+			child.fallback = datafile.Default(child.Type, child.WriteDefault)
 		}
 		if child.field != "" {
 			n.byName[child.field] = i
@@ -199,6 +204,12 @@ func (s *Shredder) value(n *node, value []byte, at levels) error {
 	switch {
 	case s.values >= maxValues:
 		return errTooLarge
+	case value == nil && !n.fallback.IsNull():
+		if !n.Required {
+			at.definition++
+		}
+		s.put(n.First, n.fallback, at)
+		return nil
 	case isNull(value) && n.Required:
 		return errRequired
 	case isNull(value):

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"strings"
 	"time"
@@ -13,53 +14,117 @@ import (
 	"github.com/weirstream/weir/internal/remote/store/s3store"
 )
 
-// minSilence is the least time for a server to respond.
-const minSilence = time.Minute
+// The login to a bucket and its encryption come from one source. That is the catalog, with its
+// options and what it has sent for the table, as soon as it has a login or names another server.
+// Otherwise it is the job. The job also tells the way to a server, unless the catalog does.
+
+const (
+	// minSilence is the least time for a server to respond.
+	minSilence = time.Minute
+	// vendedHint is the advice if a token from the catalog is refused.
+	vendedHint = "check the catalog's own access to the table's location"
+)
+
+// catalogSettings are the options of a catalog for S3.
+var catalogSettings = &s3store.Settings{
+	Endpoint: "the catalog's " + iceberg.S3Endpoint, Region: "the catalog's " + iceberg.S3Region,
+	Encryption: "the catalog's " + iceberg.S3SSEType, KMSKey: "the catalog's " + iceberg.S3SSEKey,
+	AccessKey: "the catalog's " + iceberg.S3KeyID, SecretKey: "the catalog's " + iceberg.S3Secret,
+	Login: "the catalog's options " + iceberg.S3KeyID + " and " + iceberg.S3Secret,
+}
 
 // connect returns the bucket that a URL begins with. It makes no request.
 func (a Access) connect(scheme, authority string, settings map[string]string) (bucket, error) {
-	switch scheme {
-	case "s3", "s3a", "s3n":
-		return s3store.ConnectBucket(a.s3Options(authority, settings), settings[iceberg.S3Session], "the table's location")
-	}
-	if url := scheme + "://" + authority; cloud.ProviderOf(url) != "" {
-		return cloudstore.ConnectBucket(a.cloudLocation(url, settings))
+	scheme = strings.ToLower(scheme)
+	switch url := scheme + "://" + authority; {
+	case scheme == "s3", scheme == "s3a", scheme == "s3n":
+		return a.connectS3(authority, settings)
+	case cloud.ProviderOf(url) == cloud.Google:
+		return a.connectGoogle(url, settings)
+	case cloud.ProviderOf(url) == cloud.Azure:
+		return a.connectAzure(url, settings)
 	}
 	return nil, errors.New("no such store is known to Weir; use a warehouse at s3://, gs://, abfss:// or file://")
 }
 
-// cloudLocation prefers a SAS token that the catalog has vended to the instance's login.
-func (a Access) cloudLocation(url string, settings map[string]string) cloud.Location {
-	l := cloud.Location{URL: url, Access: a.Cloud}
-	_, host, _ := strings.Cut(url, "@")
-	account, _, _ := strings.Cut(host, ".")
-	const sasPrefix = "adls.sas-token."
-	if token := cmp.Or(settings[sasPrefix+host], settings[sasPrefix+account]); token != "" {
-		l.Azure = cloud.AzureAccess{Connection: l.Azure.Connection, SASToken: secret.Password{Literal: token}}
+// connectGoogle follows the catalog to another server only with the catalog's token.
+func (a Access) connectGoogle(url string, settings map[string]string) (bucket, error) {
+	l, hint := cloud.Location{URL: url, Access: a.Cloud}, ""
+	if token := settings["gcs.oauth2.token"]; token != "" {
+		l.Google = cloud.GoogleAccess{Connection: l.Google.Connection, Token: secret.Password{Literal: token}}
+		l.Google.Endpoint, hint = cmp.Or(settings["gcs.service.host"], l.Google.Endpoint), vendedHint
 	}
-	return l
+	return cloudstore.ConnectBucket(l, hint)
 }
 
-func (a Access) s3Options(bucket string, settings map[string]string) s3store.S3Options {
-	o := a.S3
-	// The instance's login and encryption belong to its own server.
-	if endpoint := strings.TrimSuffix(settings[iceberg.S3Endpoint], "/"); endpoint != "" && endpoint != o.Endpoint {
-		o = s3store.S3Options{Endpoint: endpoint, CA: o.CA, Silence: o.Silence, UploadRate: o.UploadRate, Network: o.Network}
+func (a Access) connectAzure(url string, settings map[string]string) (bucket, error) {
+	l, hint := cloud.Location{URL: url, Access: a.Cloud}, ""
+	_, host, _ := strings.Cut(url, "@")
+	account, _, _ := strings.Cut(host, ".")
+	const sas = "adls.sas-token"
+	if token := cmp.Or(settings[sas+"."+host], settings[sas+"."+account], settings[sas]); token != "" {
+		l.Azure = cloud.AzureAccess{Connection: l.Azure.Connection, SASToken: secret.Password{Literal: token}}
+		hint = vendedHint
 	}
-	o.Bucket, o.Prefix, o.Silence = bucket, "", max(o.Silence, minSilence)
+	l.Azure.KeepsDots = true // other programs choose some of the names
+	b, err := cloudstore.ConnectBucket(l, hint)
+	return azureBucket{b}, err
+}
+
+func (a Access) connectS3(name string, settings map[string]string) (bucket, error) {
+	o, names := a.s3Options(name, settings)
+	session := ""
+	if settings[iceberg.S3KeyID] != "" {
+		session = settings[iceberg.S3Session]
+	}
+	b, err := s3store.ConnectBucket(o, session, "the table's location", names)
+	if s3store.IsTableBucket(name) {
+		return tableBucket{b}, err
+	}
+	return b, err
+}
+
+// s3Options also returns the names of the settings that the options come from.
+func (a Access) s3Options(bucket string, settings map[string]string) (s3store.S3Options, *s3store.Settings) {
+	o, names := a.S3, s3store.JobSettings
+	endpoint := strings.TrimSuffix(settings[iceberg.S3Endpoint], "/")
+	if endpoint != "" && endpoint != strings.TrimSuffix(o.Endpoint, "/") {
+		o = s3store.S3Options{Endpoint: endpoint, CA: o.CA, Silence: o.Silence, UploadRate: o.UploadRate, Network: o.Network}
+		names = catalogSettings
+	}
+	if id := settings[iceberg.S3KeyID]; id != "" {
+		o.Credentials, names = s3store.S3Credentials{AccessKey: id, SecretKey: settings[iceberg.S3Secret]}, catalogSettings
+	}
+	if names == catalogSettings || settings[iceberg.S3SSEType] != "" || s3store.IsTableBucket(bucket) {
+		o.Encryption, o.KMSKey = encryptionIn(settings)
+	}
+
+	// A bucket of S3 Tables does not tell its region, which is that of its catalog.
+	if s3store.IsTableBucket(bucket) {
+		o.Region = cmp.Or(settings[iceberg.SigningRegion], o.Region)
+	}
 	o.Region = cmp.Or(settings[iceberg.S3Region], settings[iceberg.Region], o.Region)
+	o.Bucket, o.Prefix, o.Silence = bucket, "", max(o.Silence, minSilence)
 	if strings.EqualFold(settings[iceberg.S3PathStyle], "true") {
 		o.Addressing = s3store.AddressPath
 	}
-	if id := settings[iceberg.S3KeyID]; id != "" {
-		o.Credentials = s3store.S3Credentials{AccessKey: id, SecretKey: settings[iceberg.S3Secret]}
-	}
-	// Only the catalog sets these two.
-	switch settings["s3.sse.type"] {
+	return o, names
+}
+
+func encryptionIn(settings map[string]string) (_ s3store.Encryption, kmsKey string) {
+	switch strings.ToLower(settings[iceberg.S3SSEType]) {
 	case "s3":
-		o.Encryption = s3store.EncryptAES
+		return s3store.EncryptAES, ""
 	case "kms":
-		o.Encryption, o.KMSKey = s3store.EncryptKMS, settings["s3.sse.key"]
+		return s3store.EncryptKMS, settings[iceberg.S3SSEKey]
 	}
-	return o
+	return s3store.EncryptNone, ""
+}
+
+// tableBucket holds a table of Amazon S3 Tables. That service removes unused files itself.
+type tableBucket struct{ bucket }
+
+// ListPrefixed implements bucket. The service has no listing, so a sweep finds nothing.
+func (tableBucket) ListPrefixed(context.Context, string, string, int) ([]string, error) {
+	return nil, nil
 }

@@ -103,6 +103,10 @@ func (t *Table) writeList(ctx context.Context, s *metadata.Snapshot, manifests [
 	if t.Version >= 3 {
 		s.FirstRowID, s.AddedRows = &t.NextRowID, new(*list.NextRowID()-t.NextRowID)
 	}
+	file, err := t.withoutUnsafeBounds(content.Bytes(), manifests)
+	if err != nil {
+		return err
+	}
 	s.ManifestList = fmt.Sprintf("%s/%s%d-1-%s.avro", t.MetadataDir(), ListPrefix, s.ID, t.newUUID())
-	return t.Storage.Put(ctx, s.ManifestList, bytes.NewReader(content.Bytes()), int64(content.Len()))
+	return t.Storage.Put(ctx, s.ManifestList, bytes.NewReader(file), int64(len(file)))
 }

@@ -57,13 +57,14 @@ type Partition struct {
 	Values map[int]any
 }
 
-// partitionKey ignores the width of a number, so that a widened column keeps its partitions.
+// partitionKey ignores the width of a number, so that a widened column keeps its partitions. It also
+// ignores the form that the library has given to a value.
 func partitionKey(d ice.DataFile) string {
 	var key strings.Builder
 	fmt.Fprint(&key, d.SpecID())
 	values := d.Partition()
 	for _, id := range slices.Sorted(maps.Keys(values)) {
-		switch v := values[id].(type) {
+		switch v := plain(values[id]).(type) {
 		case nil:
 			key.WriteString(" null")
 		case float32:
@@ -176,8 +177,9 @@ type Contents struct {
 	Data []*File
 	// Dangling has the delete files that concern no data file any more.
 	Dangling []*File
-	// HasEqualityDeletes is true if a delete file of that kind may concern a data file.
-	HasEqualityDeletes bool
+	// equality has the highest sequence number of an equality delete in each partition, and under ""
+	// that of those without a partition, which concern the whole table.
+	equality map[string]int64
 	// own has the delete files with a target, by that target. shared has the others, by partition.
 	own, shared map[string][]*File
 }
@@ -212,11 +214,11 @@ func (t *Table) Contents(ctx context.Context) (*Contents, error) {
 		}
 		all = append(all, files...)
 	}
-	return arrange(all), nil
+	return t.arrange(all), nil
 }
 
-func arrange(files []*File) *Contents {
-	c := &Contents{own: map[string][]*File{}, shared: map[string][]*File{}}
+func (t *Table) arrange(files []*File) *Contents {
+	c := &Contents{own: map[string][]*File{}, shared: map[string][]*File{}, equality: map[string]int64{}}
 	// oldest has the lowest sequence number in each partition, and under "" that of the table.
 	isLive, oldest := map[string]bool{}, map[string]int64{}
 	for _, f := range files {
@@ -236,7 +238,8 @@ func arrange(files []*File) *Contents {
 		switch {
 		case f.Content == ice.EntryContentData:
 		case f.Content == ice.EntryContentEqDeletes:
-			c.HasEqualityDeletes = c.HasEqualityDeletes || len(c.Data) > 0 && oldest[""] < f.Sequence
+			scope := t.scopeOf(f)
+			c.equality[scope] = max(c.equality[scope], f.Sequence)
 		case isLive[f.Target]:
 			c.own[f.Target] = append(c.own[f.Target], f)
 		case f.Target != "", len(c.Data) == 0, oldest[""] > f.Sequence, hasData && sequence > f.Sequence:
@@ -246,6 +249,21 @@ func arrange(files []*File) *Contents {
 		}
 	}
 	return c
+}
+
+// scopeOf returns the key of the partition that an equality delete concerns, or "" for all.
+func (t *Table) scopeOf(f *File) string {
+	isPartitioned := func(s ice.PartitionSpec) bool { return s.ID() == f.Partition.SpecID && !s.IsUnpartitioned() }
+	if slices.ContainsFunc(t.Specs, isPartitioned) {
+		return f.Partition.Key
+	}
+	return ""
+}
+
+// HasEqualityDeletes reports whether a delete file of that kind may concern data. Deletes does not
+// return such files, so a copy of data could revive rows.
+func (c *Contents) HasEqualityDeletes(data *File) bool {
+	return data.Sequence < max(c.equality[data.Partition.Key], c.equality[""])
 }
 
 // OwnDeletes returns the delete files that concern only data.

@@ -124,20 +124,55 @@ func (t *Table) writeManifest(
 	if err != nil {
 		return nil, err
 	}
-	var content bytes.Buffer
-	w, err := ice.NewManifestWriter(t.Version, &content, spec.PartitionSpec, spec.Schema, snapshotID,
+	written, note, named := spec.PartitionSpec, func(ice.DataFile) {}, namedFieldsOf(spec)
+	if named != nil {
+		written, note = named.standIn(), named.note
+	}
+	var out bytes.Buffer
+	w, err := ice.NewManifestWriter(t.Version, &out, written, spec.Schema, snapshotID,
 		ice.WithManifestWriterContent(b.content))
 	if err != nil {
 		return nil, err
 	}
-
-	for _, d := range b.added {
-		if err := w.Add(ice.NewManifestEntry(ice.EntryStatusADDED, &snapshotID, nil, nil, d)); err != nil {
+	if err := writeEntries(ctx, t, w, snapshotID, b, removed, note); err != nil {
+		return nil, err
+	}
+	content := out.Bytes()
+	if named != nil {
+		if content, err = named.fillIn(content); err != nil {
 			return nil, err
+		}
+	}
+
+	location, size := t.MetadataDir()+"/"+t.newUUID()+"-m0.avro", int64(len(content))
+	if err := t.Storage.Put(ctx, location, bytes.NewReader(content), size); err != nil {
+		return nil, err
+	}
+	m, err := w.ToManifestFile(location, size)
+	switch {
+	case err != nil:
+		return nil, err
+	case named != nil:
+		return withBounds(m, nil), nil
+	}
+	return withBounds(m, m.Partitions()), nil
+}
+
+// writeEntries writes the entries of b, and closes w. It calls note with each file, in order.
+// It is no method, because each importer would compile the generic types behind w.
+func writeEntries(
+	ctx context.Context, t *Table, w *ice.ManifestWriter, snapshotID int64, b *batch, removed map[FileID]bool,
+	note func(ice.DataFile),
+) error {
+	for _, d := range b.added {
+		note(d)
+		if err := w.Add(ice.NewManifestEntry(ice.EntryStatusADDED, &snapshotID, nil, nil, d)); err != nil {
+			return err
 		}
 	}
 	for _, m := range b.old {
 		err := t.EachLive(ctx, m, func(e ice.ManifestEntry) error {
+			note(e.DataFile())
 			id := idOf(e.DataFile())
 			if _, isRemoved := removed[id]; !isRemoved {
 				return w.Existing(e)
@@ -146,38 +181,8 @@ func (t *Table) writeManifest(
 			return w.Delete(e)
 		})
 		if err != nil {
-			return nil, err
+			return err
 		}
 	}
-	if err := w.Close(); err != nil {
-		return nil, err
-	}
-
-	location, size := t.MetadataDir()+"/"+t.newUUID()+"-m0.avro", int64(content.Len())
-	if err := t.Storage.Put(ctx, location, bytes.NewReader(content.Bytes()), size); err != nil {
-		return nil, err
-	}
-	m, err := w.ToManifestFile(location, size)
-	if err != nil {
-		return nil, err
-	}
-	return withEmptyBounds(m), nil
-}
-
-// withEmptyBounds corrects the bounds of a new manifest that has the empty string as a partition.
-// The library would write that bound as null. Readers would conclude that all values are null, and
-// skip the whole manifest in any query with a filter on the column.
-func withEmptyBounds(m ice.ManifestFile) ice.ManifestFile {
-	summaries := m.Partitions()
-	for _, s := range summaries {
-		for _, bound := range []*[]byte{s.LowerBound, s.UpperBound} {
-			if bound != nil && *bound == nil {
-				*bound = []byte{}
-			}
-		}
-	}
-	return ice.NewManifestFile(m.Version(), m.FilePath(), m.Length(), m.PartitionSpecID(), m.SnapshotID()).
-		Content(m.ManifestContent()).SequenceNum(m.SequenceNum(), m.MinSequenceNum()).Partitions(summaries).
-		AddedFiles(m.AddedDataFiles()).ExistingFiles(m.ExistingDataFiles()).DeletedFiles(m.DeletedDataFiles()).
-		AddedRows(m.AddedRows()).ExistingRows(m.ExistingRows()).DeletedRows(m.DeletedRows()).Build()
+	return w.Close()
 }

@@ -48,6 +48,8 @@ type GoogleAccess struct {
 	Connection
 	// CredentialsFile is a JSON file with a key or a federated identity, or "".
 	CredentialsFile string
+	// Token is an access token that a catalog has vended. It replaces any other login.
+	Token secret.Password
 }
 
 // AzureAccess says how Azure's storage is reached. At most one of the three secrets is set.
@@ -57,6 +59,8 @@ type AzureAccess struct {
 	TenantID, ClientID                 string
 	// AuthorityHost is the URL of Microsoft Entra ID, or "" for the default.
 	AuthorityHost string
+	// KeepsDots is true if a dot at the end of a directory's name is sent as it is, and not escaped.
+	KeepsDots bool
 }
 
 // bare removes what an editor or Azure's command line puts around a key or a token. The latter prints

@@ -1,6 +1,7 @@
 package cloudstore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -31,10 +32,15 @@ func OpenBucket(ctx context.Context, l cloud.Location, marker string) (*Bucket, 
 	return &Bucket{o}, nil
 }
 
-// ConnectBucket returns the bucket at a location without a request.
-func ConnectBucket(l cloud.Location) (*Bucket, error) {
+// ConnectBucket returns the bucket at a location without a request. loginHint, unless it is empty, is
+// the advice for a failed login.
+func ConnectBucket(l cloud.Location, loginHint string) (*Bucket, error) {
 	o, err := connect(l)
-	return &Bucket{o}, err
+	if err != nil {
+		return nil, err
+	}
+	o.client.LoginHint = cmp.Or(loginHint, o.client.LoginHint)
+	return &Bucket{o}, nil
 }
 
 // ReaderAt reads parts of an object of known size, until ctx ends.
@@ -71,11 +77,14 @@ func (b *Bucket) ListAll(ctx context.Context, limit int) ([]string, error) {
 	return names[:min(limit, len(names))], err
 }
 
-// ListPrefixed is List for the names that begin with prefix.
+// ListPrefixed is List for the names that begin with prefix. dir is empty for the root.
 func (b *Bucket) ListPrefixed(ctx context.Context, dir, prefix string, limit int) ([]string, error) {
-	names, _, err := b.list(ctx, dir+"/"+prefix, limit)
+	if dir != "" {
+		dir += "/"
+	}
+	names, _, err := b.list(ctx, dir+prefix, limit)
 	for i, name := range names {
-		names[i] = strings.TrimPrefix(name, dir+"/")
+		names[i] = strings.TrimPrefix(name, dir)
 	}
 	slices.Sort(names)
 	return names[:min(limit, len(names))], err

@@ -35,6 +35,10 @@ func needsDualStack(endpoint *url.URL, local []net.Addr) bool {
 // isDirectoryBucket reports whether name is that of a directory bucket (S3 Express One Zone).
 func isDirectoryBucket(name string) bool { return s3utils.IsS3ExpressBucket(name) }
 
+// IsTableBucket reports whether name is that of a table in Amazon S3 Tables. Such a bucket lists and
+// deletes nothing, chooses its encryption itself, and stores no metadata with an object.
+func IsTableBucket(name string) bool { return strings.HasSuffix(name, "--table-s3") }
+
 var errNoRegion = errors.New("checkpoint.s3.region is missing, and a directory bucket cannot be asked for its region")
 
 // directoryHost returns the only endpoint from which the client derives the zonal host of a

@@ -48,7 +48,7 @@ func recorded(o S3Options) (*S3, *recorder, error) {
 	o.Credentials = S3Credentials{AccessKey: "own", SecretKey: "secret"}
 	transport := new(recorder)
 	core, err := connect(o, o.Credentials.provider(), transport)
-	return &S3{core: core, options: o}, transport, err
+	return &S3{core: core, options: o, role: &role{settings: JobSettings}}, transport, err
 }
 
 func TestAmazonsHosts(t *testing.T) {
@@ -121,7 +121,7 @@ func TestADirectoryBucketInAnUnknownRegionIsRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	err = s.core.RemoveObject(t.Context(), s.options.Bucket, "file", minio.RemoveObjectOptions{})
-	if hint := refusedConnection(err); !strings.Contains(hint, "checkpoint.s3.region") || len(transport.requests) > 0 {
+	if hint := s.refusedConnection(err); !strings.Contains(hint, "checkpoint.s3.region") || len(transport.requests) > 0 {
 		t.Errorf("got %v with the fix %q, after %q", err, hint, transport.requests)
 	}
 }

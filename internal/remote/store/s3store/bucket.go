@@ -26,7 +26,8 @@ func OpenBucket(ctx context.Context, o S3Options, locationKey, marker string) (*
 		return nil, err
 	}
 	s.role = &role{
-		validName: fs.ValidPath, locationKey: locationKey, marker: marker, markerText: "Weir writes files here.\n",
+		validName: fs.ValidPath, locationKey: locationKey, settings: JobSettings,
+		marker: marker, markerText: "Weir writes files here.\n",
 	}
 	if err := s.probeForFiles(ctx); err != nil {
 		s.Close()
@@ -51,8 +52,9 @@ func (s *S3) probeForFiles(ctx context.Context) error {
 }
 
 // ConnectBucket returns the bucket of o without a request, for a writer that never uses a name
-// twice. session is the token of temporary keys, or empty.
-func ConnectBucket(o S3Options, session, locationKey string) (*Bucket, error) {
+// twice. It takes any key as a name, also one such as a//b. session is the token of temporary keys,
+// or empty.
+func ConnectBucket(o S3Options, session, locationKey string, settings *Settings) (*Bucket, error) {
 	keys := o.Credentials.provider()
 	if session != "" {
 		keys = &credentials.Static{Value: credentials.Value{
@@ -64,7 +66,7 @@ func ConnectBucket(o S3Options, session, locationKey string) (*Bucket, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.role = &role{validName: fs.ValidPath, locationKey: locationKey}
+	s.role = &role{validName: func(string) bool { return true }, locationKey: locationKey, settings: settings}
 	return &Bucket{s}, nil
 }
 
@@ -112,9 +114,13 @@ func (b *Bucket) ListAll(ctx context.Context, limit int) ([]string, error) {
 	return names, err
 }
 
-// ListPrefixed returns any names in dir that begin with prefix, at most limit, without dir.
+// ListPrefixed returns any names in dir that begin with prefix, at most limit, without dir. dir is
+// empty for the root.
 func (b *Bucket) ListPrefixed(ctx context.Context, dir, prefix string, limit int) (names []string, err error) {
-	start := b.s.key(dir) + "/"
+	start := b.s.key(dir)
+	if dir != "" {
+		start += "/"
+	}
 	wanted := listing{prefix: start + prefix, limit: limit}
 	if b.s.directories.Load() {
 		wanted.prefix = start

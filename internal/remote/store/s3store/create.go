@@ -230,6 +230,9 @@ func (s *S3) send(ctx context.Context, u *upload, guard bool) error {
 		UserMetadata: map[string]string{digestKey: u.blob.Digest}, ServerSideEncryption: s.encryption,
 		DisableContentSha256: true, // no streaming signature: each request gets a precomputed hash
 	}
+	if IsTableBucket(s.options.Bucket) {
+		o.UserMetadata = nil
+	}
 	if len(u.parts) > 1 {
 		return s.putParts(ctx, u, o, guard)
 	}

@@ -117,7 +117,7 @@ func (s *S3) failed(op, name string, err error) error {
 		e.Hint = s.lackHint(op)
 	}
 	if e.Hint == "" {
-		e.Hint = refusedConnection(err)
+		e.Hint = s.refusedConnection(err)
 	}
 	vanished := answer.Code == minio.NoSuchBucket && s.reached.Load()
 	e.Refused = e.Hint != "" && !errors.Is(err, errNoCredentials) && !vanished
@@ -173,28 +173,27 @@ func passing(err error) bool {
 
 // refusal returns the fix for a permanent error response, or "" for any other response.
 func (s *S3) refusal(answer minio.ErrorResponse) string {
+	names := s.settings
 	switch answer.Code {
 	case minio.NoSuchBucket:
 		return "there is no such bucket; create it, or correct " + s.locationKey
 	case minio.InvalidBucketName:
 		return "the bucket name is invalid; correct " + s.locationKey
 	case "InvalidAccessKeyId", "XAdminUserNotFound": // the second code is that of the server versitygw
-		return "the server does not know the access key; correct checkpoint.s3.access_key, or credentials_file and profile"
+		return "the server does not know the access key; correct " + names.AccessKey + names.OtherLogin
 	case "SignatureDoesNotMatch":
-		return "the secret key does not match the access key; correct checkpoint.s3.secret_key, " +
-			"or credentials_file and profile"
+		return "the secret key does not match the access key; correct " + names.SecretKey + names.OtherLogin
 	case "RequestTimeTooSkewed":
 		return "the clocks of this machine and of the server are too far apart; synchronize them"
 	case minio.AuthorizationHeaderMalformed, minio.InvalidRegion, "PermanentRedirect",
 		"IllegalLocationConstraintException":
-		return "the bucket is in another region; correct checkpoint.s3.region" + regionOf(answer) +
-			", or checkpoint.s3.endpoint"
+		return "the bucket is in another region; correct " + names.Region + regionOf(answer) + ", or " + names.Endpoint
 	}
 	switch {
 	case strings.HasPrefix(answer.Code, "KMS."):
-		return "the KMS key cannot be used; correct checkpoint.s3.kms_key, or its policy"
+		return "the KMS key cannot be used; correct " + names.KMSKey + ", or its policy"
 	case answer.StatusCode == http.StatusForbidden, answer.StatusCode == http.StatusUnauthorized:
-		return "access is denied; give the owner of checkpoint.s3.access_key the permissions that " +
+		return "access is denied; give the owner of " + names.AccessKey + " the permissions that " +
 			"docs/operate/buckets.md lists"
 	}
 	return ""
@@ -208,18 +207,18 @@ func regionOf(answer minio.ErrorResponse) string {
 }
 
 // refusedConnection returns the fix for a permanent error that occurs before a response, or "".
-func refusedConnection(err error) string {
+func (s *S3) refusedConnection(err error) string {
 	var verify *tls.CertificateVerificationError
 	var header tls.RecordHeaderError
 	switch {
 	case errors.As(err, &verify):
 		return "the server's certificate is not trusted here; name the authority in checkpoint.s3.ca"
 	case errors.As(err, &header), errors.Is(err, http.ErrSchemeMismatch):
-		return "the server does not speak TLS on this port; correct checkpoint.s3.endpoint"
+		return "the server does not speak TLS on this port; correct " + s.settings.Endpoint
 	case errors.Is(err, errUnknownRegion):
-		return "correct checkpoint.s3.region, or use an ordinary bucket"
+		return "correct " + s.settings.Region + ", or use an ordinary bucket"
 	case errors.Is(err, errNoCredentials):
-		return "set checkpoint.s3.access_key and secret_key, or credentials_file"
+		return "set " + s.settings.Login
 	}
 	return ""
 }

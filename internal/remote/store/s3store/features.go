@@ -44,10 +44,10 @@ func (s *S3) lackHint(op string) string {
 	}
 	switch {
 	case s.options.Region == "" && !s.reached.Load(): // the client has asked for the region first
-		return "the server does not implement GetBucketLocation or " + feature + "; set checkpoint.s3.region"
+		return "the server does not implement GetBucketLocation or " + feature + "; set " + s.settings.Region
 	case s.encryption != nil && op == opWrite:
 		return "the server does not implement the encryption " + string(s.options.Encryption) +
-			"; set it up there, or change checkpoint.s3.encryption"
+			"; set it up there, or change " + s.settings.Encryption
 	}
 	return "the server does not implement " + feature + ", which Weir needs; use another server for " + s.locationKey
 }

@@ -102,8 +102,23 @@ type role struct {
 	validName func(string) bool
 	// locationKey is the configuration key that names the bucket.
 	locationKey string
+	settings    *Settings
 	// marker is the object with which probe tests the server, and markerText is its content.
 	marker, markerText string
+}
+
+// Settings has the names under which advice mentions the origins of S3Options.
+type Settings struct {
+	Endpoint, Region, Encryption, KMSKey, AccessKey, SecretKey string
+	// OtherLogin follows the name of a key, and Login names the settings of a whole login.
+	OtherLogin, Login string
+}
+
+// JobSettings are the keys of the section checkpoint.s3.
+var JobSettings = &Settings{
+	Endpoint: "checkpoint.s3.endpoint", Region: "checkpoint.s3.region", Encryption: "checkpoint.s3.encryption",
+	KMSKey: "checkpoint.s3.kms_key", AccessKey: "checkpoint.s3.access_key", SecretKey: "checkpoint.s3.secret_key",
+	OtherLogin: ", or credentials_file and profile", Login: "checkpoint.s3.access_key and secret_key, or credentials_file",
 }
 
 // NewS3 returns the store in a bucket, without checking that the bucket exists.
@@ -112,7 +127,8 @@ func NewS3(o S3Options) (*S3, error) { return newS3(o, o.Credentials.provider())
 func newS3(o S3Options, keys credentials.Provider) (*S3, error) {
 	s := &S3{options: o, prefix: o.Prefix}
 	s.role = &role{
-		validName: contract.ValidName, locationKey: "checkpoint.store", marker: markerName, markerText: markerText,
+		validName: contract.ValidName, locationKey: "checkpoint.store", settings: JobSettings,
+		marker: markerName, markerText: markerText,
 	}
 	if s.prefix != "" {
 		s.prefix += "/"

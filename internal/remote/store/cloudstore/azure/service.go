@@ -38,12 +38,17 @@ type Service struct {
 	// container is the URL of the container.
 	container string
 	login     login
+	// dot stands for a dot at the end of a name or a directory, in the name of a blob.
+	dot string
 }
 
 // New returns the service for the container of client. It makes no request.
 func New(client *rest.Client, access cloud.AzureAccess) (*Service, error) {
 	endpoint := strings.TrimSuffix(cmp.Or(access.Endpoint, "https://"+client.Address.Host), "/")
-	s := &Service{client: client, container: endpoint + "/" + client.Address.Bucket}
+	s := &Service{client: client, container: endpoint + "/" + client.Address.Bucket, dot: EscapedDot}
+	if access.KeepsDots {
+		s.dot = "."
+	}
 	var err error
 	s.login, client.LoginHint, err = chooseLogin(client, access)
 	client.Classify = classify
@@ -70,12 +75,15 @@ func hasCode(err error, code string) bool {
 	return errors.As(err, &response) && response.Code == code
 }
 
-// Azure drops or refuses a dot at the end of a name or a directory, so the name of a blob has %2E
-// there. Readers of Hive-style directories decode that. No key ends an element with %2E itself.
-func blobName(key string) string { return replaceEnds(key, ".", "%2E") }
-func keyOf(name string) string   { return replaceEnds(name, "%2E", ".") }
+// EscapedDot replaces a dot at the end of a name or a directory, which Azure drops or refuses.
+// Readers of Hive-style directories decode it. No key ends an element with it.
+const EscapedDot = "%2E"
 
-func replaceEnds(path, end, with string) string {
+func (s *Service) blobName(key string) string { return ReplaceEnds(key, ".", s.dot) }
+func (s *Service) keyOf(name string) string   { return ReplaceEnds(name, s.dot, ".") }
+
+// ReplaceEnds replaces the text end wherever it ends an element of path.
+func ReplaceEnds(path, end, with string) string {
 	return strings.TrimSuffix(strings.ReplaceAll(path+"/", end+"/", with+"/"), "/")
 }
 
@@ -92,7 +100,7 @@ type request struct {
 func (s *Service) send(ctx context.Context, q request) (*http.Response, error) {
 	address := s.container
 	if q.key != "" {
-		address += "/" + strings.ReplaceAll(url.PathEscape(blobName(q.key)), "%2F", "/")
+		address += "/" + strings.ReplaceAll(url.PathEscape(s.blobName(q.key)), "%2F", "/")
 	}
 	r, err := rest.NewRequest(ctx, q.method, address, q.query, q.body, q.size)
 	if err != nil {
@@ -189,7 +197,7 @@ type listing struct {
 func (s *Service) List(ctx context.Context, prefix, next string, limit int) (page rest.Page, err error) {
 	query := url.Values{
 		"restype": {"container"}, "comp": {"list"}, "include": {"metadata"},
-		"prefix": {blobName(prefix)}, "maxresults": {strconv.Itoa(limit)},
+		"prefix": {s.blobName(prefix)}, "maxresults": {strconv.Itoa(limit)},
 	}
 	if next != "" {
 		query.Set("marker", next)
@@ -207,19 +215,19 @@ func (s *Service) List(ctx context.Context, prefix, next string, limit int) (pag
 		if xml.Unmarshal(text, &l) != nil || next != "" && l.NextMarker == next {
 			return rest.ForeignError{Status: response.StatusCode}
 		}
-		page = l.page()
+		page = s.pageOf(&l)
 		return nil
 	})
 	return page, err
 }
 
-func (l *listing) page() rest.Page {
+func (s *Service) pageOf(l *listing) rest.Page {
 	page := rest.Page{Next: l.NextMarker}
 	for _, blob := range l.Blobs {
 		if blob.Type == "directory" {
-			page.Directories = append(page.Directories, keyOf(blob.Name))
+			page.Directories = append(page.Directories, s.keyOf(blob.Name))
 		} else if blob.IsMarker != "true" {
-			page.Keys = append(page.Keys, keyOf(blob.Name))
+			page.Keys = append(page.Keys, s.keyOf(blob.Name))
 		}
 	}
 	return page

@@ -23,8 +23,9 @@ const (
 	fileVariable = "GOOGLE_APPLICATION_CREDENTIALS"
 )
 
-// login chooses the source of the tokens: the configured file, and otherwise the first that exists
-// of Google's Application Default Credentials. It also returns the advice for a failed login.
+// login chooses the source of the tokens: a given token, the configured file, and otherwise the first
+// that exists of Google's Application Default Credentials. It also returns the advice for a failed
+// login.
 func login(client *rest.Client, access cloud.GoogleAccess) (_ *rest.Tokens, hint string) {
 	fromFile := func(setting, path string) (*rest.Tokens, string) {
 		file := secret.New(secret.Source{Setting: setting, Paths: []string{path}}, parseCredentials)
@@ -32,6 +33,11 @@ func login(client *rest.Client, access cloud.GoogleAccess) (_ *rest.Tokens, hint
 		return rest.NewTokens("the credentials file", fetch), "check " + setting + ", and the clock of this machine"
 	}
 	switch {
+	case access.Token.Literal != "":
+		given := func(context.Context) (*oauth2.Token, error) {
+			return &oauth2.Token{AccessToken: access.Token.Literal}, nil
+		}
+		return rest.NewTokens("the given token", given), "renew the token"
 	case access.CredentialsFile != "":
 		return fromFile(fileSetting, access.CredentialsFile)
 	case access.IsPlain():
