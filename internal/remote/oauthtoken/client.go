@@ -7,6 +7,7 @@ import (
 	"crypto/tls"
 	"encoding/base64"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	"strings"
@@ -32,6 +33,9 @@ type Options struct {
 	// With JWTBearer it is the grant instead (2.1).
 	Assertion Assertion
 	JWTBearer bool
+	// Form, if it is given, has all fields of the request, in place of the options above. A Client with
+	// a Form must have no Pool.
+	Form url.Values
 	// Token, if it is given, is the access token itself, and no endpoint is asked.
 	Token secret.Password
 	TLS   TLS
@@ -205,7 +209,7 @@ const (
 func (c *Client) styles() []style {
 	both := c.options.ClientID + current(c.options.Secret)
 	switch accepted := style(c.accepted.Load()); {
-	case current(c.options.Secret) == "" && c.options.Assertion.Given():
+	case c.options.Form != nil, current(c.options.Secret) == "" && c.options.Assertion.Given():
 		return []style{inBody}
 	case accepted == inBody:
 		return []style{inBody}
@@ -241,9 +245,22 @@ func (c *Client) request(ctx context.Context, s style) (*oauth2.Token, *Error) {
 
 	token, err := exchange(ctx, &client, config)
 	if err != nil {
-		return nil, o.explain(err, append(spellings(config.ClientID, config.ClientSecret), assertion))
+		secrets := append(spellings(config.ClientID, config.ClientSecret), assertion)
+		return nil, o.explain(err, append(secrets, o.secretsOfForm()...))
 	}
 	return token, nil
+}
+
+// secretsOfForm returns the values of Form that may be credentials, in each spelling.
+func (o *Options) secretsOfForm() (secrets []string) {
+	for name, values := range o.Form {
+		for _, value := range values {
+			if name != "grant_type" && name != "scope" {
+				secrets = append(secrets, value, url.QueryEscape(value))
+			}
+		}
+	}
+	return secrets
 }
 
 // assertion returns the JWT for one request, or "" if there is to be none.
@@ -257,6 +274,7 @@ func (c *Client) assertion() (string, error) {
 // parameters returns the fields of a request besides the scopes, the ID and the secret.
 func (o *Options) parameters(assertion string) url.Values {
 	fields := url.Values{}
+	maps.Copy(fields, o.Form)
 	if o.Audience != "" {
 		fields.Set("audience", o.Audience)
 	}

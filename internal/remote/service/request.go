@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/http/httptrace"
 	"net/url"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -24,6 +25,10 @@ var requestBodies = sync.Pool{New: func() any { return new([]byte) }}
 // request is an encoded call in flight to the service.
 type request struct {
 	client *Client
+	method string
+	target *url.URL
+	// hidden has the secrets of the request besides those of the Endpoint.
+	hidden []string
 	// configured has the headers of the Endpoint, and header has all that are sent.
 	configured, header http.Header
 	body               *[]byte
@@ -59,7 +64,9 @@ func (c *Client) newRequest(call *Call, traceparent []byte, enc *encoding) (*req
 	}
 	body := requestBodies.Get().(*[]byte)
 	*body = enc.encode((*body)[:0], call)
-	return &request{client: c, configured: configured, header: header, body: body}, nil
+	return &request{
+		client: c, method: http.MethodPost, target: c.target, configured: configured, header: header, body: body,
+	}, nil
 }
 
 // release returns the body to the pool, unless net/http may still read it or it is too large to
@@ -114,10 +121,9 @@ func (r *request) transmit(ctx context.Context) (*http.Response, *progress, erro
 		},
 		GotFirstResponseByte: func() { p.answered.Store(true) },
 	})
-	// Without GetBody, net/http never writes the request a second time.
-	req := http.Request{
-		Method: http.MethodPost, URL: r.client.target, Host: r.header.Get("Host"), Header: r.header,
-		Body: io.NopCloser(bytes.NewReader(*r.body)), ContentLength: int64(len(*r.body)),
+	req := http.Request{Method: r.method, URL: r.target, Host: r.header.Get("Host"), Header: r.header}
+	if len(*r.body) > 0 { // without GetBody, net/http never writes a body a second time
+		req.Body, req.ContentLength = io.NopCloser(bytes.NewReader(*r.body)), int64(len(*r.body))
 	}
 	resp, err := r.client.transport.RoundTrip(req.WithContext(ctx))
 	return resp, p, err
@@ -164,10 +170,12 @@ func (r *request) failure(kind Kind, what string, err error) *Error {
 // the URL, and the values of the configured headers. Host only names the server, and so is no
 // secret.
 func (r *request) secrets() []string {
-	target := r.client.target
-	password, _ := target.User.Password()
-	query, _ := url.QueryUnescape(target.RawQuery)
-	secrets := []string{target.User.Username(), password, target.RawQuery, query}
+	secrets := slices.Clone(r.hidden)
+	if target := r.client.target; target != nil {
+		password, _ := target.User.Password()
+		query, _ := url.QueryUnescape(target.RawQuery)
+		secrets = append(secrets, target.User.Username(), password, target.RawQuery, query)
+	}
 	for name, values := range r.configured {
 		if name != "Host" {
 			secrets = append(secrets, values...)
