@@ -46,6 +46,9 @@ func (d *document) secrets(n *yaml.Node, path string) []verb.Arg {
 var lookupAddress = regexp.MustCompile(
 	`^(operators\.[^.]+\.lookup|sources\.[^.]+\.fill)\.(postgres|mysql)\.(url|username|password)$`)
 
+// apiAddress matches the same keys for an HTTP API.
+var apiAddress = regexp.MustCompile(`^` + apiSection + `\.(url|authorization|oauth\.(url|request))$`)
+
 // isAddress reports whether the key at path tells how to connect to a destination or to a database
 // that the pipeline reads, such as its URL or its password. Only a deployed job needs such a key, so
 // a trial run goes on if its variable is not set.
@@ -53,7 +56,7 @@ func (d *document) isAddress(path string) bool {
 	parts := strings.Split(path, ".")
 	// The key of a destination has the path sinks.NAME.KIND.KEY, as in sinks.out.postgres.url.
 	if parts[0] != "sinks" || len(parts) != 4 {
-		return lookupAddress.MatchString(path)
+		return lookupAddress.MatchString(path) || apiAddress.MatchString(path)
 	}
 
 	for _, k := range d.verbs.DestinationKinds() {
@@ -86,7 +89,8 @@ func (d *document) secretText(n *yaml.Node, path string) (string, bool) {
 
 // headerFilePath matches an entry of header_files, which names the file with the value of an HTTP
 // header for a service.
-var headerFilePath = regexp.MustCompile(`^(operators\.[^.]+\.(call|apply)|sinks\.[^.]+\.deliver)\.header_files\.`)
+var headerFilePath = regexp.MustCompile(
+	`^(operators\.[^.]+\.(call|apply)|sinks\.[^.]+\.deliver|` + apiSection + `)\.header_files\.`)
 
 // dropAbsentSecrets prepares the YAML tree for a trial run. It removes each entry that refers to a
 // secret which this machine lacks: an unset variable, or a missing header file. Call it after

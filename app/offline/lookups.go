@@ -8,7 +8,7 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Lookup is an operator of a topology.Spec that reads a database table.
+// Lookup is an operator of a topology.Spec that reads a database table or an API.
 type Lookup struct {
 	Operator, Table string
 	// section points to the operator's option "lookup" in the Spec. StandIn changes it.
@@ -19,7 +19,8 @@ type Lookup struct {
 func Lookups(spec *topology.Spec) (list []Lookup) {
 	for _, o := range spec.Operators {
 		for i, a := range o.Args {
-			table := cmp.Or(a.Get("postgres").Get("table").Text, a.Get("mysql").Get("table").Text)
+			table := cmp.Or(a.Get("postgres").Get("table").Text, a.Get("mysql").Get("table").Text,
+				a.Get("api").Get("name").Text)
 			if a.Name == "lookup" && table != "" {
 				list = append(list, Lookup{Operator: o.Name, Table: table, section: &o.Args[i]})
 			}

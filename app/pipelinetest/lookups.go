@@ -22,7 +22,7 @@ func (p *parser) parseLookups(given entry, line int) {
 	if given.given() {
 		for _, e := range p.entries(given.value, given.name) {
 			if !slices.Contains(tables, e.name) {
-				p.unknown(e, "a database table that the pipeline looks up", tables)
+				p.unknown(e, "a table that the pipeline looks up", tables)
 			}
 			rows[e.name] = p.parseRows(e)
 		}
@@ -32,7 +32,7 @@ func (p *parser) parseLookups(given entry, line int) {
 		if lines, ok := rows[l.Table]; ok {
 			l.StandIn(lines)
 		} else if l.Connects() {
-			p.fault(line, "%s reads a database; give the rows of its table, as in lookups: {%s: [{id: 1}]}",
+			p.fault(line, "%s reads a database or an API; give the rows of its table, as in lookups: {%s: [{id: 1}]}",
 				l.Operator, l.Table)
 		}
 	}

@@ -143,6 +143,12 @@ var plainKeys = []string{
 	"iceberg.expire", "iceberg.on_refused", "iceberg.properties.format-version",
 }
 
+// plainAPIKeys are the keys of the section api that hold no secret.
+var plainAPIKeys = []string{
+	"placeholders", "hosts", "timeout", "content_type", "success_codes", "ignored_codes", "retry_codes", "method", "mode",
+	"result", "lenient", "requests",
+}
+
 // mayBeSecret reports false only for the keys that are known to hold no secret. path is a key of
 // the pipeline file, such as operators.NAME.lookup.postgres.url. So parts[1] names a source, an
 // operator or a sink, and parts[2] is its key or verb.
@@ -154,7 +160,10 @@ func mayBeSecret(path, value string) bool {
 		return true
 	case parts[0] == "operators" && parts[2] == "lookup":
 		// parts[3] is the kind of database, and parts[4] its option. Only the table is shown.
-		return connector.IsDatabase(parts[3]) && parts[4] != "table"
+		return connector.IsDatabase(parts[3]) && parts[4] != "table" ||
+			parts[3] == connector.APISection && !slices.Contains(plainAPIKeys, parts[4])
+	case parts[0] == "sinks" && len(parts) > 4 && parts[2] == "deliver" && parts[3] == connector.APISection:
+		return !slices.Contains(plainAPIKeys, parts[4])
 	case parts[0] == "operators": // an option of a function, whose URL may have a token in its path
 		return parts[2] == "apply" && (parts[3] == "url" || parts[3] == "headers")
 	case parts[0] == "sources" && parts[2] == "fill":

@@ -25,7 +25,11 @@ func (o Options) Sinks(g *topology.Graph) []*topology.SinkNode {
 func compareOther(ctx context.Context, client *scan.Client, sink *topology.SinkNode, o Options) verification.Output {
 	empty := verification.Output{Kind: verification.Destination, Name: sink.Name, Topic: sink.Topic}
 	result := empty
-	if target := topology.DestinationOf(sink); target.Files == nil && target.Key != "iceberg" {
+	switch target := topology.DestinationOf(sink); {
+	case target.API:
+		result.Skip("its API is left alone, because Weir cannot read back what it has sent there")
+		return result
+	case target.Files == nil && target.Key != "iceberg":
 		result.Skip("Weir cannot read back what it has delivered to a service or a program")
 		return result
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/sidecar/internal/state/repair"
+	"github.com/weirstream/weir/topology"
 )
 
 // If Kafka has deleted old input, a rebuild cannot correct every row. Its plan then has a decision
@@ -25,6 +26,8 @@ type Decision struct {
 	Reason         string `json:"reason,omitempty"`
 	// NotKept says why the topic's query is replayed, and not kept, although it has not changed.
 	NotKept string `json:"not_kept_because,omitempty"`
+	// ToAPI is true if the topic's records go to an HTTP API.
+	ToAPI bool `json:"to_api,omitempty"`
 }
 
 // adoptScope copies the decisions of a plan, which together are its scope, into the report and into
@@ -44,6 +47,9 @@ func (r *Rebuild) adoptScope(plan *repair.Rebuild) {
 		}
 		d.KeepsUnmatched = slices.ContainsFunc(plan.Outputs, func(c checkpoint.Correction) bool {
 			return c.Topic == topic && c.Partial
+		})
+		d.ToAPI = slices.ContainsFunc(r.job.Settings.Graph.Delivering(), func(s *topology.SinkNode) bool {
+			return s.Topic == topic && topology.DestinationOf(s).API
 		})
 		r.Decisions = append(r.Decisions, d)
 	}

@@ -24,7 +24,7 @@ import (
 // whyInJob returns the reason why the job must replay the history itself, or "" if this process
 // can.
 func (r *Rebuild) whyInJob(plan *repair.Rebuild, last *checkpoint.Manifest) string {
-	calls := callsOf(r.job.Settings.Graph)
+	calls := r.replayedCalls()
 	switch {
 	case last.Lost != nil:
 		return "it has no state with which it could run"
@@ -79,7 +79,7 @@ func (r *Rebuild) runnable(ctx context.Context) (s settings.Settings, err error)
 	}
 
 	for _, service := range s.Graph.Services() {
-		if !service.Call || r.options.Verify && r.leavesOut(service.Name) {
+		if !service.Call || (r.options.Verify || service.API) && r.leavesOut(service.Name) {
 			continue
 		}
 		probing, cancel := context.WithTimeout(ctx, probeTimeout)

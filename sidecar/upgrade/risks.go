@@ -145,7 +145,7 @@ func (r *Rebuild) findRisks(plan *repair.Rebuild) {
 	for _, topic := range r.Upserts {
 		r.Risks = append(r.Risks, lastRecordRisks(g, topic)...)
 	}
-	for _, name := range callsOf(g) {
+	for _, name := range r.replayedCalls() {
 		r.addRisk(repair.Calls, "operator %s calls its service again for all replayed input, also in a dry run", name)
 	}
 	for _, sink := range g.ReadingBack() {

@@ -80,6 +80,12 @@ func insertInto(c *checker, target *relation.Relation, s *syntax.Insert) *relati
 		c.Errorf(s.Table.Pos, "%s makes up its rows; insert into a table with another connector", t.Name)
 	case t.Trial != "": // the connector is blackhole or print, which write to no topic
 		return inserts.CheckTrial(c.Builder, s, t, r)
+	case t.IsAPILookup():
+		c.Errorf(s.Table.Pos, "%s serves only for lookups; insert into a table with 'connector' = '%s'",
+			t.Name, connector.HTTPSink)
+	case t.IsAPISink() && r.Updating:
+		c.Errorf(s.Table.Pos, "the rows of the query change, but %s only sends rows; turn each change into a row "+
+			"with TO_CHANGELOG%s", t.Name, firstRowAdvice(r))
 	case t.Format == connector.Debezium:
 		c.Unsupported(s.Table.Pos, "writing "+t.Format, "use json, or a sink in a pipeline file")
 	case t.IsFiles() && t.Destination.Unquoted:

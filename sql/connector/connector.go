@@ -161,6 +161,9 @@ func Parse(def *syntax.CreateTable, report *syntax.Report) Table {
 	if name == Pipeline {
 		return parsePipeline(def, o)
 	}
+	if name == HTTPLookup || name == HTTPSink {
+		return parseAPI(name, def, o)
+	}
 	if name == JDBC || name == Filesystem || name == Iceberg {
 		return parseDestination(name, def, o)
 	}

@@ -20,7 +20,7 @@ const (
 // ReadOnceOption accepts that a join sees only the rows that a database had at the job's first start.
 const ReadOnceOption = "weir.read_once"
 
-// Destination describes a table with the connector JDBC, Filesystem or Iceberg.
+// Destination describes a table with the connector JDBC, Filesystem or Iceberg, or for an HTTP API.
 type Destination struct {
 	Connector string
 	// Database is Postgres or MySQL, for JDBC.
@@ -41,8 +41,10 @@ type Destination struct {
 	Columns []syntax.Name
 	// Partitions are those of PARTITIONED BY for Iceberg, whose Columns are those of PRIMARY KEY.
 	Partitions []syntax.Name
-	// Lookup has the keys for the operator that looks up rows in the database, for JDBC.
+	// Lookup has the keys for the operator that looks up rows in the database or the API.
 	Lookup []Setting
+	// RawBody is true for HTTPSink with the format raw. Its topic has JSON all the same.
+	RawBody bool
 }
 
 // IsFiles reports whether the table has the connector Filesystem.

@@ -14,7 +14,7 @@ import (
 
 // connectors lists those that read or write rows. Blackhole and Print write nothing, and
 // options.trial handles them.
-var connectors = []string{"kafka", "upsert-kafka", JDBC, Filesystem, Iceberg, Datagen, Pipeline}
+var connectors = []string{"kafka", "upsert-kafka", JDBC, Filesystem, Iceberg, HTTPLookup, HTTPSink, Datagen, Pipeline}
 
 // connector takes the required option 'connector', and returns its value. It returns "" after an
 // error.

@@ -44,7 +44,8 @@ func (l *lowering) destination(sink section, out *relation.Output) {
 	first := l.Outputs[slices.IndexFunc(l.Outputs, func(o *relation.Output) bool { return o.Target == t })] == out
 	// The other sinks only write the topic, and so get no options of the database or the files.
 	sink.apply(slices.DeleteFunc(slices.Clone(t.Sink), func(s connector.Setting) bool {
-		return !first && (connector.IsDatabase(s.Path[0]) || s.Path[0] == "files" || s.Path[0] == connector.Iceberg)
+		return !first && (connector.IsDatabase(s.Path[0]) || s.Path[0] == "files" || s.Path[0] == connector.Iceberg ||
+			t.IsAPISink() && s.Path[0] == "deliver")
 	}))
 	if job := l.root.index("job"); job >= 0 && sink.index("topic") < 0 {
 		sink.setOption("topic", l.Root.Content[job+1].Value+"-"+itemName(t.Name))
@@ -55,6 +56,8 @@ func (l *lowering) destination(sink section, out *relation.Output) {
 	case !first:
 	case t.Destination.Connector == connector.Filesystem:
 		fileColumns(sink.sub("files"), t)
+	case t.IsAPISink():
+		listRequestParts(sink, t)
 	case t.IsIceberg():
 		l.icebergColumns(sink.sub(connector.Iceberg), t)
 	case t.Upsert:

@@ -69,6 +69,12 @@ func sourceName(r *relation.Relation) string {
 func (l *lowering) checkFill(t *tabledef.Table) {
 	writesTable := func(out *relation.Output) bool { return out.Target != nil && out.Target.Origin == t.Origin }
 	switch {
+	case t.IsAPISink():
+		l.report.Errorf(t.Pos, "%s serves only for INSERT; for lookups, declare a table with 'connector' = '%s'",
+			t.Name, connector.HTTPLookup)
+	case t.IsAPILookup():
+		l.report.Errorf(t.Pos, "an API answers one key at a time, so %s cannot be read as a whole; "+
+			"write JOIN %[1]s FOR SYSTEM_TIME AS OF PROCTIME(), with = for its key", t.Name)
 	case t.IsIceberg():
 		l.report.Unsupported(t.Pos, "reading an Iceberg table", "read the query of its INSERT through a view, "+
 			"or declare a table on the topic that has its rows")

@@ -133,12 +133,15 @@ func (l *lowering) lookupTable(verb section, k *relation.Lookup) {
 	if k.Table.File != "" {
 		verb.set("stand_in", "{}")
 		settings = slices.DeleteFunc(slices.Clone(settings), func(s connector.Setting) bool {
-			return connector.IsDatabase(s.Path[0]) && s.Path[1] != "table"
+			return connector.IsDatabase(s.Path[0]) && s.Path[1] != "table" || s.Path[0] == connector.APISection
 		})
 	} else {
 		l.requireKnownDatabase(k.Table)
 	}
 	verb.apply(settings)
+	if k.Table.IsAPILookup() {
+		verb.at(k.Table.Pos).sub(connector.APISection).set("name", k.Table.Name)
+	}
 	listLocalTimes(verb, k.Table, k.Columns())
 
 	var unpadded []string
@@ -146,7 +149,7 @@ func (l *lowering) lookupTable(verb section, k *relation.Lookup) {
 		verb.sub("columns").at(c.Name.Pos).set(c.Name.Text, lookupType(c.Type))
 		// PostgreSQL pads a CHAR(n) with spaces, but ignores them in comparisons. Weir's comparisons
 		// would count them, so such a column is read without them. Spelling begins with a space.
-		if strings.HasPrefix(c.Spelling, " CHAR") {
+		if strings.HasPrefix(c.Spelling, " CHAR") && !k.Table.IsAPILookup() {
 			unpadded = append(unpadded, c.Name.Text)
 		}
 	}

@@ -50,7 +50,7 @@ func (l *lowering) mayExceedDigits(t *tabledef.Table) bool {
 	isFine := func(c relation.Column) bool {
 		return c.Value.Contains(func(e *expr.Expr) bool { return e.Type.HoldsFine() })
 	}
-	return t.Destination != nil && slices.ContainsFunc(l.Outputs, func(out *relation.Output) bool {
+	return t.Destination != nil && !t.IsAPI() && slices.ContainsFunc(l.Outputs, func(out *relation.Output) bool {
 		return out.Target == t && slices.ContainsFunc(out.Relation.Columns, isFine)
 	})
 }

@@ -17,6 +17,9 @@ func decisions(w io.Writer, r *upgrade.Rebuild) error {
 	rows, notes := [][]string{{"OUTPUT TOPIC", "RESULTS"}}, ""
 	for _, d := range r.Decisions {
 		rows = append(rows, []string{d.Topic, resultsAfter(r, &d)})
+		if d.ToAPI && (d.Treatment == checkpoint.Kept || slices.Contains(r.Appends, d.Topic)) {
+			notes += fmt.Sprintf("  %s: its API is left alone, so no request is repeated or taken back\n", d.Topic)
+		}
 		if d.NotKept != "" {
 			notes += fmt.Sprintf("  %s: the query is unchanged, but cannot be kept, because %s\n", d.Topic, d.NotKept)
 		}

@@ -111,6 +111,9 @@ type Batch struct {
 	// Starts has the offsets at which Kafka transactions begin, in order. It is empty unless the
 	// destination applies them atomically.
 	Starts []int64
+	// Unfinished is true if the batch has reached its limit, so that its last transaction may go on in
+	// the next one. It is false unless the destination applies transactions atomically.
+	Unfinished bool
 	// Checkpoint is the checkpoint that has committed the last of Records, or a later one. It is 0
 	// if that is unknown, as without transactions.
 	Checkpoint record.CheckpointID

@@ -22,6 +22,8 @@ type Target struct {
 	Summary string
 	// AppendsTo names the place that gets duplicates if a rollback repeats results, or is empty.
 	AppendsTo string
+	// API is true for an existing HTTP API, whose requests Weir can neither read back nor undo.
+	API bool
 	// MemoryBytes estimates the buffers on one instance.
 	MemoryBytes int64
 

@@ -69,6 +69,8 @@ func (c *collector) take(l recordSource, from record.Position) (b destination.Ba
 		b.Records = b.Records[:n]
 	case !c.full(): // the rest of the transaction is committed, and comes with the next fetch
 		return destination.Batch{Next: from}, false
+	default:
+		b.Unfinished = true
 	}
 	return b, true
 }

@@ -49,6 +49,9 @@ func TestWritesDivideOnlyTransactionsThatDoNotFit(t *testing.T) {
 		var at record.Position
 		for range 1000 {
 			b, _ := c.take(l, at)
+			if len(b.Records) > 0 && !b.Unfinished && !slices.Contains(bounds, b.Next.Offset) {
+				t.Fatalf("seed %d: a finished batch ends at %d, inside one of %v", seed, b.Next.Offset, bounds)
+			}
 			for rest := b; len(rest.Records) > 0; {
 				if first := rest.Records[0].Offset; first != at.Offset {
 					t.Fatalf("seed %d: got the offset %d, want %d", seed, first, at.Offset)

@@ -48,6 +48,9 @@ func (d *Tables) Declare(def *syntax.CreateTable) *relation.Relation {
 	} else if len(d.Errors) == earlier {
 		d.destinationColumns(t)
 	}
+	if t.IsAPI() {
+		t.CheckAPIColumns(d.Report)
+	}
 	t.CheckVariants(d.Report)
 	if !t.OnLines() {
 		t.DeriveAvroSchemas(d.Report)
@@ -76,8 +79,8 @@ func (d *Tables) keyColumns(r *relation.Relation, names []syntax.Name) {
 	case t.Upsert && names == nil, changes && len(t.KeyFields) > 0:
 		d.Errorf(t.Pos, "upsert-kafka and debezium-json take their key from a PRIMARY KEY; declare one, without 'key.fields'")
 	// Of the Kafka tables, only one with upserts or change events may have a PRIMARY KEY. That rule
-	// does not apply to a table with an empty Format, as one without options has, or to files.
-	case !changes && names != nil && t.Format != "" && !t.IsFiles():
+	// does not apply to a table with an empty Format, as one without options has, to files or to an API.
+	case !changes && names != nil && t.Format != "" && !t.IsFiles() && !t.IsAPI():
 		d.Errorf(names[0].Pos, "a PRIMARY KEY needs 'connector' = 'upsert-kafka'; for the key of a stream, set 'key.fields'")
 	}
 	for _, field := range t.KeyFields {
@@ -151,6 +154,8 @@ func (d *Tables) computeColumns(r *relation.Relation, plain []relation.Column) {
 func (d *Tables) metadata(def syntax.ColumnDef, r *relation.Relation) *expr.Expr {
 	attribute, kind, known := attributeOf(def.Metadata, r.Table)
 	switch t := expr.MetadataType(kind, def.Type); {
+	case r.Table.IsAPI(): // no query reads it, and CheckAPIColumns checks it
+		return d.Zone.Cast(expr.Null(), def.Type)
 	case !known:
 		return d.Refuse(def.Name.Pos, "the metadata "+def.Metadata, "use "+metadataNames(r.Table))
 	case !types.Castable(t, def.Type), t.IsNested() != def.Type.IsNested():

@@ -55,6 +55,7 @@ func write(
 		if assigned[i].Value != nil && !t.OnlyInKey(i) {
 			value := toColumn(b, assigned[i].Value, def.Type, t.Format)
 			switch {
+			case t.RequestPart(def) != "":
 			case def.Metadata == expr.Topic && assigned[i].Value.Type.Kind == types.Null:
 				b.Errorf(at, "each row of %s needs a topic; give the column %s a value", t.Name, def.Name.Text)
 			case def.Metadata != "":
@@ -71,7 +72,7 @@ func write(
 			case t.Format != connector.Avro || t.NamesSchema() || !derivedSchemaTakes(def.Type):
 				value = Written(b, t.ForSchemaText("schema", value), t.ISOValue)
 			}
-			r.Columns = append(r.Columns, relation.Column{Name: def.Name.Text, Field: def.Name.Text, Value: value})
+			r.Columns = append(r.Columns, relation.Column{Name: def.Name.Text, Field: t.WrittenField(def), Value: value})
 		}
 	}
 	if len(r.Columns) == len(attributes) {

@@ -16,6 +16,8 @@ func checkWritable(b *clause.Builder, t *tabledef.Table, def syntax.ColumnDef) b
 	const leaveOut = "add VIRTUAL, and leave the column out of the query"
 
 	switch isKafka := (t.Topic != "" || t.Choice != nil) && t.Destination == nil; {
+	case t.IsAPISink(): // CREATE TABLE has checked its metadata
+		return true
 	case !isKafka, !slices.Contains([]string{expr.Topic, "timestamp", expr.Headers}, def.Metadata):
 		b.Errorf(def.Name.Pos, "INSERT can write only the metadata topic, timestamp and headers of Kafka records; "+leaveOut)
 	case def.Metadata == expr.Topic && t.Choice == nil:

@@ -41,7 +41,7 @@ func requireValues(b *clause.Builder, s *syntax.Insert, out *relation.Output, as
 			b.Errorf(s.Table.Pos, "the column %s of %s is NOT NULL, and each row has null for it; give it a value, "+
 				"or SET 'table.exec.sink.not-null-enforcer' = 'IGNORE' to write the null", def.Name.Text, t.Name)
 		case !inKey, t.Trial != "":
-			out.NotNull = append(out.NotNull, def.Name.Text)
+			out.NotNull = append(out.NotNull, t.WrittenField(def))
 		// A raw key is its column, and null is never valid for a whole key.
 		case t.KeyFormat != connector.Raw:
 			out.KeyNotNull = append(out.KeyNotNull, t.NameInKey(i))

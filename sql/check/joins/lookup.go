@@ -15,7 +15,7 @@ import (
 )
 
 // IsLookup reports whether a join queries a database for each row: it has FOR SYSTEM_TIME AS OF,
-// and its right side is a jdbc table. There is one exception, for a table whose rows come from an
+// and its right side is a jdbc or http table. There is one exception, for a table whose rows come from an
 // input file in place of the database (t.File). If that table has a PRIMARY KEY (right.Updating)
 // and the left side is a stream, the join is an ordinary temporal join with the file's rows. Other
 // inputs remain a lookup, in which the file stands in for the database: a temporal join refuses a
@@ -25,7 +25,8 @@ func IsLookup(def *syntax.Join, left, right *clause.Input) bool {
 	if def.Right.AsOf == nil || t == nil || t.Destination == nil {
 		return false
 	}
-	return t.Destination.Connector == connector.JDBC && (t.File == "" || !right.Updating || left.Updating)
+	isRemote := t.Destination.Connector == connector.JDBC || t.IsAPILookup()
+	return isRemote && (t.File == "" || !right.Updating || left.Updating)
 }
 
 // CheckLookup checks a join for which IsLookup is true. It returns nil after an error.
@@ -54,8 +55,8 @@ func CheckLookup(b *clause.Builder, q clause.Context, def *syntax.Join, left, ri
 		addKeysOfWhere(b, q, k, j, names)
 	}
 	if k.By == nil {
-		b.Errorf(def.Pos, "a lookup in a database needs a key; "+
-			"use = between a column of %s, unchanged, and a value of the same type", right.Alias)
+		b.Errorf(def.Pos, "a lookup in %s needs a key; "+
+			"use = between a column of %s, unchanged, and a value of the same type", serverOf(right), right.Alias)
 		return nil
 	}
 
@@ -82,7 +83,7 @@ func checkLookupClause(b *clause.Builder, def *syntax.Join, left, right *clause.
 		RequireNewAlias(b, def.Pos, left, alias)
 	}
 	for _, column := range right.Table.Columns {
-		if column.Metadata != "" {
+		if column.Metadata != "" && !right.Table.IsAPILookup() { // CREATE TABLE reports those
 			b.Errorf(column.Name.Pos, "a row of a database has no metadata; remove the column %s", column.Name.Text)
 		}
 	}
@@ -97,9 +98,17 @@ func checkLookupClause(b *clause.Builder, def *syntax.Join, left, right *clause.
 
 	at, columns := b.Bind(left.Names, asOf), left.Names.Columns
 	if !at.Has(expr.HasError) && !relation.IsProcTime(at, columns) {
-		b.Errorf(asOf.Pos, "a database has only the current rows of %s; write FOR SYSTEM_TIME AS OF PROCTIME()",
-			right.Table.Name)
+		b.Errorf(asOf.Pos, "%s has only the current rows of %s; write FOR SYSTEM_TIME AS OF PROCTIME()",
+			serverOf(right), right.Table.Name)
 	}
+}
+
+// serverOf says what has the rows of a lookup, for a message.
+func serverOf(right *clause.Input) string {
+	if right.Table.IsAPILookup() {
+		return "an API"
+	}
+	return "a database"
 }
 
 // lookupSide returns the columns of the table as the results of the lookup have them, in fields

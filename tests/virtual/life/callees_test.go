@@ -18,6 +18,7 @@ import (
 type callees struct {
 	functionURL, handlerURL string
 	mail                    *delivertest.Service
+	api                     *plainAPI
 
 	down atomic.Bool
 	// calls counts the records that the function and the handler have got.
@@ -28,6 +29,7 @@ type callees struct {
 
 func newCallees(t *testing.T) *callees {
 	c := &callees{mail: delivertest.Start(t)}
+	c.api = newPlainAPI(t, c)
 	c.mail.Answer(func([]delivertest.Event) int { return c.status() })
 
 	refuse := func(w http.ResponseWriter, _ *http.Request, _ *servicetest.Call) bool {

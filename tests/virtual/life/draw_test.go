@@ -164,6 +164,7 @@ var themes = map[string]theme{
 		sometimes: []string{"valued", "located"},
 		menu:      slices.Concat(outages, outages, faults, edits[:1], traffic), length: 8,
 	},
+	"apis": apiTheme,
 	"handlers": {
 		job:       "instances={1|1|3} parallelism={1..2} batch={2..8}",
 		always:    []string{"totals", "screened"},

@@ -22,6 +22,8 @@ type query struct {
 	unmodeled bool
 	// delivered is true if the job also posts the output to a service.
 	delivered bool
+	// api has the options of an output that is sent to an HTTP API, and is otherwise empty.
+	api string
 	// handled is true if the query reads the results of the handler. The job is then a pipeline file.
 	handled bool
 	// netted is true if the output asks for net changes.
@@ -174,6 +176,18 @@ var queries = map[string]*query{
 		sql: "SELECT id, seq, amount FROM orders WHERE amount < @limit " +
 			"QUALIFY ROW_NUMBER() OVER (PARTITION BY id ORDER BY PROCTIME()) = 1",
 		appends: true, unmodeled: true,
+	},
+	"quoted": {
+		sql:    "SELECT shop, SUM(price), COUNT(*) FROM orders" + joinQuotes + " GROUP BY shop",
+		expect: sumBy(change.shop),
+	},
+	"rated": {
+		sql:    "SELECT country, SUM(price), COUNT(*) FROM customers" + joinQuotes + " GROUP BY country",
+		expect: ofCustomers(addResident), recomputed: true,
+	},
+	"sent": {sql: "SELECT id, seq, price FROM orders" + joinQuotes, expect: copyOrders, appends: true, api: oneByOne},
+	"shipped": {
+		sql: "SELECT id, seq, amount FROM orders WHERE amount < @limit", expect: copyOrders, appends: true, api: inBatches,
 	},
 	// A fee at or above the limit divides by zero, and becomes a dead letter.
 	"charged": {

@@ -79,6 +79,9 @@ func (s script) sql() string {
 	if s.hasHandler() { // a pipeline file has no default for late records
 		text = fmt.Sprintf(tables, s.ordersTopic, ", 'weir.on_late' = 'drop'") + handlerTables
 	}
+	if s.reads("quotes") {
+		text += quotesTable
+	}
 	if s.ordersTwice {
 		text += secondOrders
 	}
@@ -97,8 +100,12 @@ func (s script) sql() string {
 		if q.delivered {
 			connector += ", 'weir.deliver.url' = '@mail'"
 		}
-		text += fmt.Sprintf("CREATE TABLE %s (%s)\n  WITH ('connector' = %s, 'topic' = '%[1]s', "+
-			"'key.format' = 'json', 'value.format' = 'json');\n", name, columns, connector)
+		if q.api != "" {
+			text += apiSink(name)
+		} else {
+			text += fmt.Sprintf("CREATE TABLE %s (%s)\n  WITH ('connector' = %s, 'topic' = '%[1]s', "+
+				"'key.format' = 'json', 'value.format' = 'json');\n", name, columns, connector)
+		}
 		placeholders := strings.NewReplacer("@limit", strconv.Itoa(s.limits[name]), "@levels", levelsSQL(s.limits[name]))
 		text += "INSERT INTO " + name + " " + placeholders.Replace(q.sql) + ";\n"
 	}

@@ -43,6 +43,9 @@ func (l *life) settle() {
 		p.live, p.dropsLate = !l.disturbed, true
 		o.expect(p, o.reference)
 		l.awaitOutput(name, p.watermark())
+		if o.api != "" {
+			l.checkAPI(name)
+		}
 		if o.delivered {
 			l.checkDeliveries(name)
 		}

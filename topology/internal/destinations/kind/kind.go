@@ -45,6 +45,13 @@ type WriterChecker interface {
 	CheckWriter(c *Compiler, reader string, writer *Sink)
 }
 
+// ValueChecker is an optional interface of a Compiled. It lets each sink of the topic refuse a value
+// that the destination could never take, so that the record goes to on_error.
+type ValueChecker interface {
+	// ValueCheck returns the check of an encoded value, or nil. Any goroutine may call the result.
+	ValueCheck() func(value []byte) error
+}
+
 // Compiler is what the compiler offers to a destination.
 type Compiler struct {
 	// Values reads numbers and durations. It has no input, and compiles no expressions.

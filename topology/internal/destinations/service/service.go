@@ -1,9 +1,11 @@
 // Package service is the destination that a sink's section "deliver" selects. It posts records over
 // HTTP. Its position in each partition is stored only with checkpoints, so a service gets each record
-// at least once.
+// at least once. An existing API can take the place of the service (api.go).
 package service
 
 import (
+	"context"
+
 	"github.com/weirstream/weir/internal/remote/destination"
 	"github.com/weirstream/weir/internal/remote/service"
 	"github.com/weirstream/weir/topology/format"
@@ -25,13 +27,16 @@ func property() verb.Property {
 		Name: "deliver", Form: verb.Section,
 		Doc: "Posts each committed record of the topic to a service, at least once and in order per partition.",
 		Keys: append(endpoint.Properties(),
-			verb.Property{Name: "batch", Doc: "Most records in one call, from 1 to 10000; 500 by default."}),
+			verb.Property{Name: "batch", Doc: "Most records in one call, from 1 to 10000; 500 by default."},
+			apiProperty()),
 	}
 }
 
 // Delivery tells where the records of a sink's topic are posted.
 type Delivery struct {
+	// Endpoint is unused unless API is nil.
 	Endpoint service.Endpoint
+	API      *API
 	// Batch is the greatest number of records in one call.
 	Batch int
 	// Format is that of the values in the topic.
@@ -43,14 +48,45 @@ type Compiled struct{ *Delivery }
 
 // Describe implements kind.Compiled.
 func (d Compiled) Describe() destination.Target {
+	if d.API != nil {
+		// The writer cuts its own requests, so even small ones can come from a large batch.
+		return destination.Target{
+			Label: "HTTP", API: true, Batch: max(d.Batch, defaultBatch), Atomic: !d.API.isSingle,
+			Open: func(env destination.Env) destination.Destination { return newAPIDestination(d.Delivery, env) },
+		}
+	}
 	return destination.Target{
 		Label: "HTTP", Batch: d.Batch,
 		Open: func(env destination.Env) destination.Destination { return newServiceDestination(d.Delivery, env) },
 	}
 }
 
+// ValueCheck implements kind.ValueChecker.
+func (d Compiled) ValueCheck() func([]byte) error {
+	if d.API == nil {
+		return nil
+	}
+	return func(value []byte) error {
+		_, err := d.API.read(value)
+		return err
+	}
+}
+
+// Reach tests whether the service or the API accepts a connection. It sends no request.
+func (d *Delivery) Reach(ctx context.Context) error {
+	if d.API != nil {
+		return d.API.Reach(ctx)
+	}
+	return d.Endpoint.Reach(ctx)
+}
+
 func compile(c *kind.Compiler, given verb.Arg, sink *kind.Sink) kind.Compiled {
-	d := &Delivery{Endpoint: endpoint.Parse(c.Values, given), Batch: defaultBatch}
+	d := &Delivery{Batch: defaultBatch}
+	if given.Get(endpoint.APIKey).Given() {
+		d.API = compileAPI(c, given, sink)
+	} else {
+		d.Endpoint = endpoint.Parse(c.Values, given)
+	}
 	if batch := given.Get("batch"); batch.Given() {
 		d.Batch = int(c.Values.Int(batch, 1, maxBatch))
 	}

@@ -38,9 +38,7 @@ func newServiceDestination(to *Delivery, env destination.Env) *serviceDestinatio
 
 // Writer implements destination.Destination.
 func (d *serviceDestination) Writer(int32) destination.Writer {
-	w := &serviceWriter{to: d, turn: make(chan struct{}, 1), limit: d.Batch}
-	w.caller = d.throttle.NewCaller(w.wake)
-	return w
+	return &serviceWriter{to: d, turns: newTurns(d.throttle), limit: d.Batch}
 }
 
 // Calls returns the counters of calls to the service. The code that runs destinations tests for this
@@ -53,10 +51,7 @@ func (d *serviceDestination) Close() { d.client.Close() }
 // serviceWriter posts the records of one partition, with one call in flight.
 type serviceWriter struct {
 	to *serviceDestination
-	// turn has an element when the throttle may admit a call. caller is this writer's handle on the
-	// throttle, which all partitions of the sink share.
-	turn   chan struct{}
-	caller *service.Caller
+	*turns
 	// limit is the most records in the next call, and successes counts the calls since it changed.
 	limit, successes int
 }
@@ -84,29 +79,6 @@ func (w *serviceWriter) Write(ctx, calls context.Context, b destination.Batch) (
 	}
 	w.succeeded()
 	return destination.Progress{Taken: n, Cursor: b.After(n)}, nil
-}
-
-// wake makes awaitTurn ask the throttle again.
-func (w *serviceWriter) wake() {
-	select {
-	case w.turn <- struct{}{}:
-	default:
-	}
-}
-
-// awaitTurn waits until the throttle admits a call, and returns the most records that it may have.
-func (w *serviceWriter) awaitTurn(ctx context.Context) (size int, err error) {
-	for ctx.Err() == nil {
-		if size, ok := w.caller.Begin(false); ok { // false: other calls may be in flight too
-			return size, nil
-		}
-		select {
-		case <-w.turn:
-		case <-ctx.Done():
-		}
-	}
-	w.caller.Cancel()
-	return 0, ctx.Err()
 }
 
 // succeeded marks the service as available, and doubles a reduced limit after growAfter successes.

@@ -247,6 +247,9 @@ func (c *storeClient) count(keys int, took time.Duration, err error) error {
 	}
 
 	failure := &service.Error{Kind: service.NotNow, TimedOut: errors.Is(err, context.DeadlineExceeded), Cause: err}
+	if ofAPI, ok := errors.AsType[*service.Error](err); ok && ofAPI.Kind != service.Failed {
+		failure = ofAPI
+	}
 	c.stats.Called(keys, took, failure)
 	return failure
 }

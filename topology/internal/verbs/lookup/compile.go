@@ -37,6 +37,8 @@ const (
 // lookup is one compiled operator.
 type lookup struct {
 	table dblookup.Options
+	// api is nil for a database. Otherwise table has no Database.
+	api *api
 	// by has an expression for each of table.Key, and keep one for each field of lookup.keep.
 	by, keep []verb.Expression
 	// found describes a row of the table. result has the kept fields, and then the same columns.
@@ -73,10 +75,23 @@ func compile(vc *verb.Compiler) verb.Compiled {
 		return c.compiled(out, &store{finder: rows, lookup: c.lookup})
 	}
 
-	database := &store{finder: dblookup.New(c.table), lookup: c.lookup}
-	compiled := c.compiled(out, database)
-	compiled.Probe = database.Probe
+	var rows call.Store
+	if c.api != nil {
+		rows = newAPIStore(c.lookup)
+	} else {
+		rows = &store{finder: dblookup.New(c.table), lookup: c.lookup}
+	}
+	compiled := c.compiled(out, rows)
+	compiled.Probe = rows.Probe
 	return compiled
+}
+
+// system names the kind of server that has the rows, such as PostgreSQL, and title names the table.
+func (l *lookup) system() (system, title string) {
+	if l.api != nil {
+		return "HTTP", "API " + l.table.Name.String()
+	}
+	return l.table.Database.Label(), l.table.Title()
 }
 
 // newCompiler reads the options that describe the table, its key and the cache. Those that describe
@@ -96,18 +111,25 @@ func newCompiler(vc *verb.Compiler) *compiler {
 	c.readDatabase()
 	c.readColumns()
 	c.readKey()
+	if c.api != nil {
+		c.readPlaceholders(section.Get(endpoint.APIKey))
+	}
 	c.readCache(section.Get("cache"))
 	return c
 }
 
 // compiled returns the compiled operator, which gets its answers from rows. Over a table, it also
 // stores its results.
-func (c *compiler) compiled(out *verb.Output, rows *store) verb.Compiled {
+func (c *compiler) compiled(out *verb.Output, rows call.Store) verb.Compiled {
 	limits := call.FetchLimits{Batch: defaultBatch, Fetches: dblookup.Connections, Timeout: c.table.Timeout}
+	if c.api != nil {
+		limits.Batch, limits.Fetches = defaultAPIBatch, c.api.requests
+	}
 	if batch := c.section.Get("batch"); batch.Given() {
 		limits.Batch = int(c.Int(batch, 1, maxBatch))
 	}
 	fetcher, l := call.NewFetcher(rows, limits), c.lookup
+	system, title := c.system()
 
 	// Idempotent means that a repeated record has no further effect on the database, although it may
 	// find other rows (Nondeterminism). RejectsCleanly means that a record which goes to on_error has
@@ -118,7 +140,7 @@ func (c *compiler) compiled(out *verb.Output, rows *store) verb.Compiled {
 			Kind: Name, Cause: c.section,
 			Text: fmt.Sprintf("A record gets the rows that the %s has when it is looked up, "+
 				"so a replay can find other rows. A join by event time with a topic of the table's changes is "+
-				"repeatable.", c.table.Title()),
+				"repeatable.", title),
 		}},
 		New: func(ctx *verb.Context) (verb.Operator, error) {
 			e, err := newEnricher(ctx, l)
@@ -128,7 +150,7 @@ func (c *compiler) compiled(out *verb.Output, rows *store) verb.Compiled {
 			return fetcher.New(ctx, e)
 		},
 	}
-	compiled.Traits.Label = c.table.Database.Label() + " lookup"
+	compiled.Traits.Label = system + " lookup"
 	compiled.Traits.OnlyReads = true
 	if c.unique || c.collects || c.picks() {
 		compiled.Traits.Results = verb.OneAtMost
@@ -151,6 +173,11 @@ func (c *compiler) describe() string {
 }
 
 func (c *compiler) readDatabase() {
+	if section := c.section.Get(endpoint.APIKey); section.Given() {
+		c.readAPI(section)
+		return
+	}
+
 	c.table = endpoint.ParseTable(c.Compiler, c.section)
 	c.table.Timeout = service.DefaultTimeout
 	if timeout := c.section.Get("timeout"); timeout.Given() {
@@ -163,7 +190,10 @@ func (c *compiler) readDatabase() {
 func (c *compiler) readColumns() {
 	for _, a := range c.section.Get("columns").Items {
 		t, err := parseColumnType(a.Text)
-		if err := cmp.Or(err, c.table.Database.CheckColumn(a.Name)); err != nil {
+		if err == nil && c.api == nil {
+			err = c.table.Database.CheckColumn(a.Name)
+		}
+		if err != nil {
 			c.Errorf(a, "%v", err)
 		}
 

@@ -129,7 +129,7 @@ func (c *compiler) compileSQL(e *expr.Expr) (*expression.Program, error) {
 // offer asks the database to check e, which may be nil. It returns the index of e among the
 // database's conditions, or notOffered if Weir must check e itself.
 func (c *compiler) offer(e *expr.Expr) int {
-	hasDatabase := !c.section.Get("stand_in").Given()
+	hasDatabase := c.api == nil && !c.section.Get("stand_in").Given()
 	// A condition that reads no column of the table cannot tell its rows apart.
 	if !hasDatabase || !e.Contains(c.isColumn) || len(c.table.Conditions) == dblookup.MaxConditions {
 		return notOffered

@@ -26,7 +26,7 @@ const maxResultBytes = 64 << 20
 var (
 	errTooLarge    = errors.New("the results of the record exceed 64 MiB; keep fewer fields, or match fewer rows")
 	errSeveralRows = errors.New("several rows match, but the lookup allows only one; " +
-		"in SQL, correct the PRIMARY KEY of the jdbc table; in a pipeline file, remove lookup.unique, " +
+		"in SQL, correct the PRIMARY KEY of the table; in a pipeline file, remove lookup.unique, " +
 		"and over a table use lookup.into and then flat_map")
 
 	// noKey is the key of a record that matches nothing.

@@ -1,4 +1,5 @@
 // Package lookup defines the verb lookup, which joins each record with the rows of a database table.
+// An HTTP API can take the place of the database (api.go).
 //
 // Package call batches the records, keeps their order, holds the watermark back and waits for the end
 // of an outage. This package supplies the keys, the cache and the results.
@@ -28,8 +29,9 @@ func Verb() verb.Verb {
 	newState := func() verb.State { return new(stage.TableState) }
 	return verb.Verb{Compile: compile, NewState: newState, Roles: roles(), Property: verb.Property{
 		Name: Name, Form: verb.Section,
-		Doc: "Joins each record with the rows that a database table has for it at that moment.",
+		Doc: "Joins each record with the rows that a database table or an HTTP API has for it at that moment.",
 		Keys: slices.Concat(endpoint.TableProperties(), []verb.Property{
+			apiProperty(),
 			{Name: "columns", Form: verb.Map, Required: true,
 				Doc: "Type of each column to read, such as `int` or `timestamp`. Each becomes a field of the result."},
 			{Name: "by", Form: verb.Map, Required: true,
@@ -51,8 +53,8 @@ func Verb() verb.Verb {
 				"instead of a record for each."},
 			{Name: "cache", Changeable: true, Form: verb.Section, Keys: cacheProperties(),
 				Doc: "Keeps the rows of recent keys in the memory of each subtask. There is no cache by default."},
-			{Name: "batch", Changeable: true, Doc: "Most records in one query, from 1 to 10000; 1000 by default. " +
-				"Weir never waits to fill a query."},
+			{Name: "batch", Changeable: true, Doc: "Most records in one query, from 1 to 10000; 1000 by default, " +
+				"and 100 for an API. Weir never waits to fill a query."},
 			{Name: "timeout", Changeable: true, Doc: "The limit for one query, at least 1s; 10s by default."},
 			{Name: "stand_in", Changeable: true, Doc: "JSON objects, one on each line, that replace the table in " +
 				"a trial. Weir then makes no connection."},
@@ -72,13 +74,15 @@ func cacheProperties() []verb.Property {
 
 // localKeys are the options that only tell how an instance gets the rows, so instances that differ
 // in them run the same pipeline.
-var localKeys = []string{"postgres", "mysql", "cache", "batch", "timeout", "stand_in", "prefilter", "unpadded"}
+var localKeys = []string{
+	"postgres", "mysql", endpoint.APIKey, "cache", "batch", "timeout", "stand_in", "prefilter", "unpadded",
+}
 
 // roles tells which options can affect the results when two pipelines are compared. The sections
-// postgres and mysql do not, except for the three options in them that are listed here.
+// postgres, mysql and api do not, except for the options in them that are listed here.
 func roles() verb.Roles {
 	all := verb.Roles{}
-	for _, key := range []string{"postgres.table", "mysql.table", "mysql.local_times"} {
+	for _, key := range []string{"postgres.table", "mysql.table", "mysql.local_times", "api.name"} {
 		all[Name+"."+key] = verb.RoleResults
 	}
 	for _, key := range localKeys {
