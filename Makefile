@@ -219,6 +219,7 @@ servers: kafka
 	tests/postgrestest/postgres.sh fetch
 	tests/mysqltest/mysql.sh fetch
 	tests/duckdbtest/duckdb.sh
+	tests/real/docs/testdata/clickhouse/chdb.sh
 	tests/real/iceberg/judge.sh fetch
 	internal/remote/iceberg/icebergtest/pyiceberg.sh -c ""
 	internal/remote/iceberg/icebergtest/spark/spark.sh fetch

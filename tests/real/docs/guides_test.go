@@ -9,10 +9,11 @@ import (
 )
 
 // guidesWithOwnTests need a database, an SDK, a Go module or a checkout. See TestPostgresGuide,
-// TestServices, TestTheDocumentedVerb, TestTheDocumentedFunction and TestCookbook.
+// TestServices, TestTheDocumentedVerb, TestTheDocumentedFunction, TestCookbook and TestClickHouseGuide.
 var guidesWithOwnTests = []string{
 	"docs/connectors/jdbc.md", "docs/yaml/python.md", "docs/sql/user-functions.md", "docs/yaml/extending.md",
 	"docs/yaml/go.md", "docs/sql/views.md", "docs/sql/cookbook.md", "docs/yaml/recipes.md",
+	"docs/connectors/clickhouse.md",
 }
 
 // guides has the directories whose pages are guides, and the single guides of other sections.

@@ -182,6 +182,7 @@ var decidedByScript = []string{
 	"files.path", "files.format", "files.csv.separator", "files.csv.null_text", "files.csv.columns",
 	"files.partition_by", "files.roll", "files.success",
 	"iceberg.uri", "iceberg.catalog", "iceberg.namespace", "iceberg.table", "iceberg.key", "iceberg.properties",
+	"deliver.api",
 }
 
 var (
@@ -192,7 +193,7 @@ var (
 // TestEachPassedOptionIsOnAConnectorPage covers the options weir.KEY and properties.NAME, which
 // package connector passes on to package config.
 func TestEachPassedOptionIsOnAConnectorPage(t *testing.T) {
-	names := namesOnPages(t, "kafka.md", "formats.md", "debezium.md", "jdbc.md", "filesystem.md", "http.md",
+	names := namesOnPages(t, "kafka.md", "formats.md", "debezium.md", "jdbc.md", "filesystem.md", "deliver.md",
 		"iceberg.md", "destinations.md")
 	keys := pipelineKey.FindAllStringSubmatch(config.Reference(), -1)
 	properties := kafkaProperty.FindAllStringSubmatch(config.Reference(), -1)
