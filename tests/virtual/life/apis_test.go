@@ -99,7 +99,8 @@ func (a *plainAPI) take(w http.ResponseWriter, r *http.Request) {
 	} else {
 		a.mu.keys[key], a.mu.rows[output] = true, append(a.mu.rows[output], rows...)
 	}
-	if a.mu.requests++; a.mu.requests%9 == 0 {
+	a.mu.requests++
+	if a.mu.requests%9 == 0 {
 		w.WriteHeader(http.StatusInternalServerError)
 	}
 }

@@ -41,7 +41,8 @@ func (l *ledger) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	l.keys[key] = true
-	if l.requests++; l.requests%4 == 0 {
+	l.requests++
+	if l.requests%4 == 0 {
 		w.WriteHeader(http.StatusInternalServerError)
 	}
 }
