@@ -18,7 +18,7 @@ import (
 // idempotency key once, so it must end with exactly the committed results, in the order of each key.
 
 func TestLivesWithAPIs(t *testing.T) {
-	counts := runTheme(t, "apis", 1, 2)
+	counts := runTheme(t, "apis", 3, 1)
 	if counts["applied rows"] == 0 || counts["repeated requests"] == 0 {
 		t.Errorf("the API has not seen both rows and repetitions: %v", counts)
 	}

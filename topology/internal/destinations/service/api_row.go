@@ -21,6 +21,9 @@ import (
 // writer does it again, because the topic may have records of other producers, or of an earlier
 // pipeline with other hosts.
 
+// space has the white space of JSON.
+const space = " \t\r\n"
+
 var errNoObject = errors.New("the value is not a JSON object")
 
 // row is a record for an API.
@@ -74,7 +77,7 @@ func (a *API) read(value []byte) (*row, error) {
 // splitParts returns a JSON object without the fields that give parts of the request, and the values of
 // all its fields. It keeps the spelling and the order of the other fields.
 func splitParts(value []byte) (body []byte, fields map[string][]byte, _ error) {
-	d := jsontext.NewDecoder(bytes.NewBuffer(value), jsontext.AllowDuplicateNames(true))
+	d := jsontext.NewDecoder(bytes.NewBuffer(value), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
 	if start, err := d.ReadToken(); err != nil || start.Kind() != '{' {
 		return nil, nil, errNoObject
 	}
@@ -95,10 +98,10 @@ func splitParts(value []byte) (body []byte, fields map[string][]byte, _ error) {
 		end := int(d.InputOffset())
 		fields[name] = value[end-len(member) : end]
 		if part, isOwn := strings.CutPrefix(name, partPrefix); !isOwn || !slices.Contains(parts, part) {
-			body = append(append(body, bytes.TrimLeft(value[from:end], ", \t\r\n")...), ',')
+			body = append(append(body, bytes.TrimLeft(value[from:end], ","+space)...), ',')
 		}
 	}
-	if _, err := d.ReadToken(); err != nil || len(bytes.TrimSpace(value[d.InputOffset():])) > 0 {
+	if _, err := d.ReadToken(); err != nil || len(bytes.Trim(value[d.InputOffset():], space)) > 0 {
 		return nil, nil, errNoObject
 	}
 	return append(bytes.TrimSuffix(body, []byte(",")), '}'), fields, nil

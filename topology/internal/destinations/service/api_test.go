@@ -161,7 +161,7 @@ func TestARowGivesOnlyTheAllowedParts(t *testing.T) {
 func FuzzSplitParts(f *testing.F) {
 	for _, seed := range []string{
 		`{}`, ` { "a" : [1, 2] , "__weir_url":"x" ,"b":{"__weir_url":1}} `, `{"__weir_body":1}`,
-		`{"a":1,}`, `{"a":1}x`, `{"a"`,
+		`{"a":1,}`, "{}\v", `{"a":"\ud800"}`, `{"a":1}x`, `{"a"`,
 	} {
 		f.Add([]byte(seed))
 	}
