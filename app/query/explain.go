@@ -143,6 +143,9 @@ var plainKeys = []string{
 	"iceberg.expire", "iceberg.on_refused", "iceberg.properties.format-version",
 }
 
+// ofAPI matches the keys in the section api of a lookup or a sink.
+var ofAPI = regexp.MustCompile(`^(operators\.[^.]+\.lookup|sinks\.[^.]+\.deliver)\.api\.`)
+
 // plainAPIKeys are the keys of the section api that hold no secret.
 var plainAPIKeys = []string{
 	"placeholders", "hosts", "timeout", "content_type", "success_codes", "ignored_codes", "retry_codes", "method", "mode",
@@ -158,12 +161,11 @@ func mayBeSecret(path, value string) bool {
 	case strings.Contains(value, "@"), strings.Contains(value, "://") && strings.Contains(value, "?"):
 		// A URL with credentials.
 		return true
+	case ofAPI.MatchString(path):
+		return !slices.Contains(plainAPIKeys, parts[4])
 	case parts[0] == "operators" && parts[2] == "lookup":
 		// parts[3] is the kind of database, and parts[4] its option. Only the table is shown.
-		return connector.IsDatabase(parts[3]) && parts[4] != "table" ||
-			parts[3] == connector.APISection && !slices.Contains(plainAPIKeys, parts[4])
-	case parts[0] == "sinks" && len(parts) > 4 && parts[2] == "deliver" && parts[3] == connector.APISection:
-		return !slices.Contains(plainAPIKeys, parts[4])
+		return connector.IsDatabase(parts[3]) && parts[4] != "table"
 	case parts[0] == "operators": // an option of a function, whose URL may have a token in its path
 		return parts[2] == "apply" && (parts[3] == "url" || parts[3] == "headers")
 	case parts[0] == "sources" && parts[2] == "fill":

@@ -155,16 +155,14 @@ func Parse(def *syntax.CreateTable, report *syntax.Report) Table {
 	if o.failed() {
 		return Table{}
 	}
-	if name == Datagen {
+	switch name {
+	case Datagen:
 		return parseDatagen(def, o)
-	}
-	if name == Pipeline {
+	case Pipeline:
 		return parsePipeline(def, o)
-	}
-	if name == HTTPLookup || name == HTTPSink {
+	case HTTPLookup, HTTPSink:
 		return parseAPI(name, def, o)
-	}
-	if name == JDBC || name == Filesystem || name == Iceberg {
+	case JDBC, Filesystem, Iceberg:
 		return parseDestination(name, def, o)
 	}
 	t := Table{Upsert: name == "upsert-kafka"}

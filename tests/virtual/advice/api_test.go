@@ -52,11 +52,14 @@ func (u *user) awaitRequests(s *server, want ...string) {
 	})
 }
 
-// keepsSecrets checks the log and the status for the word that all secrets of these tests have.
+// keepsSecrets checks the log, the status and EXPLAIN for the word that all secrets of these tests have.
 func (u *user) keepsSecrets() {
 	u.t.Helper()
 	status := u.awaitOutput("weir status job.sql --output json", "{").words
-	if all := status + u.job.Stdout.String() + u.job.Stderr.String(); strings.Contains(all, "HUSH") {
+	before, last, _ := strings.CutLast(u.sql, "INSERT")
+	u.write("explain.sql", before+"EXPLAIN INSERT"+last)
+	explained := u.run("weir sql -f explain.sql").says("api:").words
+	if all := status + explained + u.job.Stdout.String() + u.job.Stderr.String(); strings.Contains(all, "HUSH") {
 		u.t.Errorf("a secret is shown:\n%s", all)
 	}
 }

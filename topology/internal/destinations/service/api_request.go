@@ -45,7 +45,7 @@ func (d *apiDestination) nextRequest(
 	for i := range b.Records {
 		r := &b.Records[i]
 		next, err := d.API.read(r.Value)
-		if q.count > 0 && (err != nil || !q.takes(next) || startsBetween(b.Starts, q.last, r.Offset)) {
+		if q.count > 0 && (next == nil || !q.takes(next) || startsBetween(b.Starts, q.last, r.Offset)) {
 			return q, i, true, nil
 		}
 		if err != nil {

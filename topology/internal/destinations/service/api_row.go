@@ -63,15 +63,17 @@ func (a *API) read(value []byte) (*row, error) {
 			}
 		}
 	}
-	if r.url == "" && a.URL != nil {
-		if r.values, err = a.valuesOf(fields); err != nil {
-			return nil, err
-		}
+	if r.url != "" || a.URL == nil {
+		return r, nil
 	}
-	if r.url != "" || a.URL != nil {
-		_, err = a.urlOf(&r.target, "key")
+
+	if r.values, err = a.valuesOf(fields); err != nil {
+		return nil, err
 	}
-	return r, err
+	if _, err := a.urlOf(&r.target, "key"); err != nil {
+		return nil, err
+	}
+	return r, nil
 }
 
 // splitParts returns a JSON object without the fields that give parts of the request, and the values of
