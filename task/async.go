@@ -84,9 +84,11 @@ func awaitsOutage(s *Subtask, c *chain) bool {
 
 // awaitsReplies reports whether an aligned barrier waits in front of the asynchronous step of c,
 // which is always the first step of the chain. A barrier that is forced through (hurried) does not
-// wait, nor does one in a parked chain: their checkpoints store the unanswered records.
+// wait, nor does one in a parked chain, or one that skips the replies: their checkpoints store the
+// unanswered records.
 func (c *chain) awaitsReplies() bool {
-	return c.phase == passingBarrier && c.step == 0 && !c.passing.hurried && !c.parked && c.asyncBusy()
+	return c.phase == passingBarrier && c.step == 0 && !c.passing.hurried && !c.parked && !c.skipsReplies &&
+		c.asyncBusy()
 }
 
 // asyncTarget returns the target that leads to the asynchronous step of c.
@@ -136,8 +138,11 @@ func poll(s *Subtask, c *chain) (worked bool, err error) {
 // older than those in the replay queue and the inputs, so the caller adds these afterwards. The
 // records are in no channel (NoEdge), so this subtask is both their sender and their receiver.
 func overtakeAsync(cp *checkpoint, c *chain, subtask int) {
-	if !c.asyncBusy() {
+	if !c.asyncBusy() || c.skipsReplies {
 		return
+	}
+	if o, ok := c.async.(overdueStep); ok && cp.hurried {
+		o.MarkOverdue()
 	}
 	if pending := c.async.Pending(); len(pending) > 0 {
 		cp.overtake(Overtaken{NoEdge, subtask, subtask, []topology.Target{c.asyncTarget()}, pending})

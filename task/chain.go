@@ -72,6 +72,9 @@ type chain struct {
 	ended bool
 	// async is the operator of the first step, if that is asynchronous.
 	async verb.Async
+	// skipsReplies is true once the passing barrier has stored the unfinished records of that step,
+	// because one of them is overdue (overdue.go).
+	skipsReplies bool
 	// The job reads the tables of lookups to their current ends in numbered rounds (lookups.go).
 	// awaitedRound is the last round that has arrived at the asynchronous step, and awaitedSince is
 	// when it did. answeredRound is the last round that may pass the step, because the step has had

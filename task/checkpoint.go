@@ -99,6 +99,7 @@ func (s *Subtask) pass(c *chain, b record.Barrier) error {
 // precede the barrier, so they go first. The barrier also waits for the replies of a service, and
 // for a write stall that holds up due work.
 func (s *Subtask) passOn(c *chain) (worked bool, err error) {
+	skipOverdue(s, c)
 	switch {
 	case !c.hasCapacity():
 		return false, nil
@@ -168,7 +169,7 @@ func (s *Subtask) forward(c *chain) error {
 	cp.serviceDown = cp.serviceDown || awaitsOutage(s, c)
 	b := cp.barrier
 	b.Unsettled, b.Waiting, b.Raised = c.unsettled, uint64(c.waiting), c.raised
-	c.unsettled, c.waiting = false, 0
+	c.unsettled, c.waiting, c.skipsReplies = false, 0, false
 	c.phase, c.passing, c.passed, c.ended = processing, nil, b.Checkpoint, b.Final
 	for _, ch := range c.out {
 		ch.Send(exchange.Message{Barrier: b})

@@ -110,7 +110,8 @@
 // A step that calls a service (verb.Async) is the first of a chain of its own (async.go). Each turn
 // polls it before the chain takes records. An aligned barrier waits in front of it until all
 // replies are applied. An unaligned barrier stores the unanswered records as in-flight data, while
-// the step continues to work on them for the next checkpoint.
+// the step continues to work on them for the next checkpoint. While one of those calls is open, later
+// barriers store the records without waiting (overdue.go).
 //
 // The sources read only as many records as the service can answer in a short time (intake.go). The
 // final barrier stores the records that are unanswered after Options.StopPatience (park.go). If an

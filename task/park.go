@@ -31,10 +31,10 @@ func limitStop(s *Subtask, cp *checkpoint) {
 }
 
 // mustPark reports whether the final barrier has waited long enough for the asynchronous step of c.
-// That is so once Options.StopPatience has passed, or sooner if the service is down. The step must
-// be what holds the barrier up: it is full, or the barrier waits for its replies. A chain with
-// records on disk does not park, because no checkpoint stores those (replay_spill.go). c.final, the
-// final checkpoint, must not be nil.
+// That is so once Options.StopPatience has passed, or sooner if the service is down or a lookup waits
+// for a missing row. The step must be what holds the barrier up: it is full, or the barrier waits for
+// its replies. A chain with records on disk does not park, because no checkpoint stores those
+// (replay_spill.go). c.final, the final checkpoint, must not be nil.
 func mustPark(s *Subtask, c *chain) bool {
 	switch cp := c.final; {
 	case cp.parkAt.IsZero(), c.parked, c.ended, c.hasSpilled():
@@ -48,7 +48,7 @@ func mustPark(s *Subtask, c *chain) bool {
 		// step already, and must be processed and not parked.
 		return false
 	}
-	return !time.Now().Before(c.final.parkAt) || isDown(&s.stats.Steps[c.steps[0]])
+	return !time.Now().Before(c.final.parkAt) || isDown(&s.stats.Steps[c.steps[0]]) || c.awaitsRows()
 }
 
 func isDown(step *StepStats) bool {

@@ -162,10 +162,10 @@ func catchUpEdges(s *Subtask, c *chain) error {
 
 // mayCatchUp reports whether watermarks may advance in c ahead of the passing barrier. They must
 // not if the barrier has overtaken records, because they would overtake those records too. That may
-// be so if the barrier is forced through (hurried), has stopped waiting for a service (parked), or
-// passes a step that holds records for a retry (paused).
+// be so if the barrier is forced through (hurried), has stopped waiting for a service (parked or
+// skipsReplies), or passes a step that holds records for a retry (paused).
 func (c *chain) mayCatchUp() bool {
-	return !c.passing.hurried && (!c.parked || planted.Is(planted.OvertakeParked)) && c.paused == 0
+	return !c.passing.hurried && (!c.parked || planted.Is(planted.OvertakeParked)) && !c.skipsReplies && c.paused == 0
 }
 
 // nodeOf returns the watermarkNode that tracks the watermark of step i, or nil if the step gets no

@@ -154,3 +154,46 @@ func TestVerifyNeedsConsentToCallAnAsyncFunction(t *testing.T) {
 		}
 	})
 }
+
+// One call takes 9 seconds, and comes again after each restart. The other events arrive meanwhile.
+func TestOnlyOneBarrierWaitsForASlowCall(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		const perAttempt, gap = 100, 50 * time.Millisecond
+		j := newAsyncJob(t, "job.yaml", posting("", withDeadLetters))
+		j.delay.Store(int64(gap))
+		j.settings.Checkpoint.Interval = 300 * time.Millisecond
+		var slowCalls, lastCall atomic.Int64
+		j.before = func(ctx context.Context, id int) error {
+			if id > 0 {
+				lastCall.Store(int64(id))
+				return nil
+			}
+			slowCalls.Add(1)
+			return sleep.For(ctx, 9*time.Second)
+		}
+		events := backlog(1 + 2*perAttempt)
+		j.ask(events[0])
+
+		for attempt := range int64(2) {
+			j.start()
+			j.await("the slow call", func(jobstatus.Status) bool { return slowCalls.Load() > attempt })
+			time.Sleep(2 * time.Second) // for the barrier that waits
+
+			late := 0
+			for id := 1 + attempt*perAttempt; id <= (attempt+1)*perAttempt; id++ {
+				j.ask(events[id])
+				time.Sleep(gap)
+				if lastCall.Load() < id-2 {
+					late++
+				}
+			}
+			if late > 0 {
+				t.Errorf("attempt %d: %d of %d events have waited", attempt, late, perAttempt)
+			}
+			j.kill()
+			j.settings.Subtasks = 1 + 2*int(attempt)
+		}
+		j.start()
+		j.wantPosts(len(events), len(events))
+	})
+}

@@ -7,7 +7,9 @@ type backlog struct {
 	items []*item
 	// bytes is the sum of the items' sizes.
 	bytes int
-	pool  *pool
+	// overdue counts the items with item.overdue.
+	overdue int
+	pool    *pool
 	// routes, unless it is nil, must learn of each item that leaves.
 	routes *routes
 }
@@ -17,7 +19,7 @@ type backlog struct {
 func (b *backlog) add(r *record.Record, value []byte, hold int64) *item {
 	it := b.pool.take()
 	it.set(r, value)
-	it.hold, it.done, it.lent = hold, false, false
+	it.hold, it.done, it.lent, it.overdue, it.misses = hold, false, false, false, 0
 	b.items, b.bytes = append(b.items, it), b.bytes+it.size()
 	return it
 }
@@ -29,6 +31,9 @@ func (b *backlog) sweep(n int) (remaining int) {
 	for i := n - 1; i >= 0; i-- {
 		if it := b.items[i]; it.done {
 			b.bytes -= it.size()
+			if it.overdue {
+				b.overdue--
+			}
 			if b.routes != nil {
 				b.routes.remove(it.record.Key)
 			}

@@ -23,6 +23,10 @@ type item struct {
 	// asked to get an event of its key again later; see retry.go. The state keeps the event, so a
 	// checkpoint must not store the item as well.
 	lent bool
+	// overdue is true if barriers do not wait for the item; see overdue.go.
+	overdue bool
+	// misses counts the fetches that have found nothing for the item; see misses.go.
+	misses int32
 	// next is the next item of the same entry in the request that is being built.
 	next *item
 	// bytes and headers are the memory of record and value.
