@@ -24,6 +24,9 @@ type plannedTable struct {
 	Rejects string   `json:"rejects,omitempty"`
 	// KeepsRows is true for ON CONFLICT DO NOTHING.
 	KeepsRows bool `json:"keeps_rows,omitempty"`
+	// Updates is true for ON CONFLICT DO UPDATE, and Statement if the sink has its own statement.
+	Updates   bool `json:"updates,omitempty"`
+	Statement bool `json:"statement,omitempty"`
 	// section is the YAML key under which the sink configures the table: postgres or mysql.
 	section string
 }
@@ -37,7 +40,7 @@ func plannedTables(g *topology.Graph) (list []plannedTable) {
 			continue
 		}
 		t := plannedTable{Sink: s.Name, Topic: s.Topic, Table: spec.Table.String(), Key: spec.KeyNames(), section: target.Key}
-		t.KeepsRows = spec.KeepsRows
+		t.KeepsRows, t.Updates, t.Statement = spec.KeepsRows, spec.Update != nil, spec.Statement != nil
 		if spec.HasRejects() {
 			t.Rejects = spec.Rejects.String()
 		}
@@ -49,9 +52,14 @@ func plannedTables(g *topology.Graph) (list []plannedTable) {
 
 func (t plannedTable) action() string {
 	text := "append to table " + t.Table
-	if t.KeepsRows {
+	switch {
+	case t.KeepsRows:
 		text = "insert new rows into table " + t.Table
-	} else if len(t.Key) > 0 {
+	case t.Statement:
+		text = "run the statement for table " + t.Table
+	case t.Updates:
+		text = fmt.Sprintf("insert or update in table %s by (%s)", t.Table, strings.Join(t.Key, ", "))
+	case len(t.Key) > 0:
 		text = fmt.Sprintf("upsert into table %s by (%s)", t.Table, strings.Join(t.Key, ", "))
 	}
 	if t.Rejects != "" {

@@ -112,6 +112,7 @@ func (c *rebuildCommand) runOnTables(ctx context.Context) (any, error) {
 func (c *rebuildCommand) repairTables(
 	ctx context.Context, isIncluded func(topic string) bool, repaired []verification.Output,
 ) ([]verification.Output, error) {
+	c.noteStatements()
 	isRepaired := func(s *topology.SinkNode) bool { return upsertsRows(s) && isIncluded(s.Topic) }
 	tables, err := c.compareTables(ctx, isRepaired, tablecheck.Options{Patience: tablePatience, Repair: !c.dryRun})
 	if err != nil {

@@ -109,6 +109,10 @@ func compare(ctx context.Context, client *scan.Client, sink *topology.SinkNode, 
 	}
 	empty := verification.Output{Kind: verification.Table, Name: nameOf(target.Table.Table), Topic: sink.Topic}
 	result := empty
+	if target.Table.RunsStatement() {
+		result.Skip("the sink runs its own statement or DO UPDATE, so the rows need not equal its records")
+		return result
+	}
 	if target.Table.KeepsRows {
 		result.Skip("the sink leaves existing rows alone, so they need not equal its records")
 		return result

@@ -90,6 +90,10 @@ func insertInto(c *checker, target *relation.Relation, s *syntax.Insert) *relati
 		c.Unsupported(s.Table.Pos, "writing "+t.Format, "use json, or a sink in a pipeline file")
 	case t.IsFiles() && t.Destination.Unquoted:
 		c.Unsupported(s.Table.Pos, "writing CSV without quotes", "remove 'csv.disable-quote-character'")
+	case r.Updating && (s.Update != nil || t.HasOwnSQL()):
+		c.Errorf(s.Table.Pos, "the rows of the query change, and the database cannot take back what DO UPDATE or "+
+			"'weir.statement' has done with a row; insert rows that do not change, such as those of a window or of "+
+			"TO_CHANGELOG%s", firstRowAdvice(r))
 	case r.Updating && !t.Upsert && !inserts.KeepsRows(s, t, r):
 		c.Errorf(s.Table.Pos, "the rows of the query change, so %s needs %s%s", t.Name, updatesNeed(t), firstRowAdvice(r))
 	}

@@ -2,6 +2,7 @@ package connector
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/weirstream/weir/sql/syntax"
@@ -69,5 +70,24 @@ func RequireKnownDatabase(def *syntax.CreateTable, report *syntax.Report) {
 	// without that prefix is not checked here.
 	if m := urlScheme.FindStringSubmatch(peek(url)); m != nil && m[1] != "" && databases[m[2]] == "" {
 		report.Errorf(url.Pos, "Weir reaches only PostgreSQL, MySQL and MariaDB; %s", onTopic(def, false))
+	}
+}
+
+// HasOwnSQL reports whether the options give the table's database a statement or an update of the user.
+func (t *Table) HasOwnSQL() bool {
+	return slices.ContainsFunc(t.Sink, func(s Setting) bool {
+		return IsDatabase(s.Path[0]) && len(s.Path) > 1 && (s.Path[1] == "statement" || s.Path[1] == "update")
+	})
+}
+
+// ownStatement takes the option weir.statement. An empty one would count as absent in the section of
+// the database, and the sink would insert rows instead.
+func (t *Table) ownStatement(o *options, section string) {
+	statement, given := o.take("weir.statement")
+	switch {
+	case given && peek(statement) == "":
+		o.report.Errorf(statement.Pos, "'weir.statement' is empty; write the SQL, or remove the option")
+	case given:
+		t.Sink = append(t.Sink, setting(statement, section+".statement"))
 	}
 }

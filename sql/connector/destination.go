@@ -111,6 +111,7 @@ func (t *Table) jdbc(def *syntax.CreateTable, o *options) {
 		}
 	}
 	t.Sink = append(t.Sink, database...)
+	t.ownStatement(o, section)
 	t.Destination.Fill, t.Destination.ReadOnce = database, o.isTrue(ReadOnceOption)
 	t.Destination.Lookup = slices.Concat(database, lookupOptions(o))
 	t.upsertByKey(def)

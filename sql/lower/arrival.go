@@ -69,7 +69,7 @@ func arrivalUseOfOutput(out *relation.Output) *arrivalUse {
 		return nil
 	}
 
-	use := &arrivalUse{r.Pos, "the row that " + t.Name + " keeps for a key", r.Query.Input, out.Key, !out.KeepsRows}
+	use := &arrivalUse{r.Pos, "the row that " + t.Name + " keeps for a key", r.Query.Input, out.Key, out.Replaces()}
 	if path := use.keyPath(); path.partitioned && path.direct && path.origin.Table == nil {
 		return nil
 	}

@@ -67,6 +67,7 @@ func (l *lowering) destination(sink section, out *relation.Output) {
 		l.requireKnownDatabase(t)
 		declareColumns(sink.sub(t.Destination.Database), t)
 		l.keepRows(sink, out)
+		l.updateRows(sink, out)
 	}
 }
 
@@ -113,6 +114,9 @@ func declareColumns(destination section, t *tabledef.Table) {
 		declared := columnTypes[c.Type.Kind]
 		if c.Type.Kind == types.Decimal {
 			declared = fmt.Sprintf("decimal(%d,%d)", c.Type.Precision, c.Type.Scale)
+		}
+		if t.HasOwnSQL() && slices.Contains([]types.Kind{types.TinyInt, types.SmallInt, types.Int}, c.Type.Kind) {
+			declared = "int32"
 		}
 		if c.Type.Holds(types.Variant) {
 			declared = "json"

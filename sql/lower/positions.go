@@ -17,7 +17,7 @@ const positionsWithoutTTL = "1d"
 // keepPositions declares a sink as an upsert, if a step with state may reorder its records.
 func (l *lowering) keepPositions(sink section, out *relation.Output) {
 	r, session := out.Relation, l.Script.Session
-	if out.Key == nil || r.Updating || !out.Target.Upsert || out.KeepsRows || session.InTimeOrder ||
+	if out.Key == nil || r.Updating || !out.Replaces() || session.InTimeOrder ||
 		r.Query.Group != nil || !slices.ContainsFunc(upstream(nil, r), distributesByKey) {
 		return
 	}

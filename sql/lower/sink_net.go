@@ -16,7 +16,7 @@ func (l *lowering) netChanges(sink section, out *relation.Output) {
 	}
 
 	switch {
-	case out.KeepsRows: // the first record of a key counts
+	case out.KeepsRows, out.RunsStatement(): // the first record of a key counts, or each one does
 	// Nothing asks for it, or an option has set emit already. The table asks with
 	// sink.buffer-flush. The script's mini-batch setting counts only for changing rows.
 	case !t.Buffers && (!l.Script.Session.MiniBatch || !out.Relation.Updating), sink.index("emit") >= 0:

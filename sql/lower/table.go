@@ -206,7 +206,7 @@ func (l *lowering) output(out *relation.Output) {
 	l.requireOptions(t)
 	sink := l.add(l.sinks, l.sinks, itemName(t.Name), t.Pos, describe(r.Facts))
 	sink.setFrom(s.names)
-	if t.Upsert && !out.KeepsRows {
+	if out.Replaces() {
 		l.Upserts = append(l.Upserts, sink.key.Value)
 		l.served = append(l.served, &servedOutput{Output: out, sink: sink})
 	}

@@ -207,6 +207,8 @@ type Output struct {
 	First *syntax.Order
 	// KeepsRows is true if ON CONFLICT DO NOTHING leaves the existing rows of a database table alone.
 	KeepsRows bool
+	// Update is set for ON CONFLICT DO UPDATE.
+	Update *Update
 	// NotNull names the fields, and KeyNotNull the members of the key, for which the sink refuses null.
 	NotNull, KeyNotNull []string
 	// Metadata has the columns of Relation that set the topic, the timestamp or the headers of a record.

@@ -113,6 +113,8 @@ type Insert struct {
 	Query   *Select
 	// OnConflict is the word after ON CONFLICT DO, in upper case. It is absent without that clause.
 	OnConflict Name
+	// Update is set for ON CONFLICT DO UPDATE.
+	Update *ConflictUpdate
 }
 
 // DoNothing is the action in ON CONFLICT DO NOTHING, which leaves the existing row of a key alone.

@@ -153,18 +153,9 @@ func (p *parser) insert() *Insert {
 	}
 	s.Query = p.query()
 	if p.accept("ON CONFLICT") {
-		s.OnConflict = p.conflictAction()
+		p.onConflict(s)
 	}
 	return s
-}
-
-func (p *parser) conflictAction() Name {
-	action := Name{Pos: p.pos(), Text: p.peek(1).key}
-	if !p.accept("DO DEDUPLICATE", "DO NOTHING", "DO ERROR") {
-		p.fail(action.Pos, "expected DO DEDUPLICATE, DO NOTHING or DO ERROR; "+
-			"without ON CONFLICT, a row replaces the one with the same PRIMARY KEY")
-	}
-	return action
 }
 
 func (p *parser) createView() *View {

@@ -26,7 +26,8 @@ const (
 // The constructs, by the place in which they can begin.
 var (
 	unsupportedStatements = []construct{
-		{"UPDATE|DELETE|MERGE|TRUNCATE|INSERT OVERWRITE|UPSERT", "", "use INSERT INTO a table with a PRIMARY KEY"},
+		{"UPDATE|DELETE|MERGE", "", "use INSERT INTO a table with a PRIMARY KEY, or a jdbc table with 'weir.statement'"},
+		{"TRUNCATE|INSERT OVERWRITE|UPSERT", "", "use INSERT INTO a table with a PRIMARY KEY"},
 		{"ALTER VIEW|ALTER FUNCTION|ALTER DATABASE", "", "edit the CREATE statement, or use DROP and CREATE"},
 		{"CREATE UNIQUE INDEX", "", "remove UNIQUE; only the key of a view is unique"},
 		{"DROP INDEX|ALTER INDEX", "", "remove or edit the CREATE INDEX statement"},

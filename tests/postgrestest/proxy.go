@@ -14,7 +14,8 @@ import (
 // Fault is something that a Proxy does to one connection.
 type Fault int
 
-// The faults. Each waits for a transaction that has sent rows with COPY, or for ON CONFLICT DO NOTHING.
+// The faults. Each waits for a transaction that has sent rows with COPY, for ON CONFLICT DO NOTHING,
+// or for a sink's own statement.
 const (
 	// LoseCommit cuts the connection before the server gets the COMMIT.
 	LoseCommit Fault = iota
@@ -162,7 +163,9 @@ func readPostgres(client io.Reader, isFirst bool) (Message, error) {
 	endsCopy := m[0] == 'c'
 	isCommit := m[0] == 'Q' && string(m[header:]) == "COMMIT\x00"
 	endsInsert := m[0] == 'Q' && string(m[header:]) == "RELEASE SAVEPOINT weir_insert\x00"
-	return Message{Bytes: m, HasRows: endsCopy || endsInsert, MayStall: endsCopy, IsCommit: isCommit}, nil
+	isOfStatement := m[0] == 'Q' && string(m[header:]) == "SET LOCAL TimeZone = 'UTC'\x00"
+	hasRows := endsCopy || endsInsert || isOfStatement
+	return Message{Bytes: m, HasRows: hasRows, MayStall: endsCopy, IsCommit: isCommit}, nil
 }
 
 // readMessage reads a message whose header has the given number of bytes. The last four of them are

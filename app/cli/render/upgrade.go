@@ -146,6 +146,8 @@ func repeatedOutputRows(r *upgrade.Rollback) [][]string {
 			results = correctedResults + " and delivered"
 		case o.Corrected:
 			results = correctedResults
+		case o.AppendedTo != "" && o.RunsStatement:
+			results = "written again, and applied a second time by the statement for table " + o.AppendedTo
 		case o.AppendedTo != "":
 			results = "written again, and appended again to table " + o.AppendedTo
 		case o.Delivered:

@@ -19,11 +19,15 @@ var insteadOfAction = map[string]string{
 
 // checkOnConflict reports whether writing r to t does what action asks for. A sink keeps the latest of
 // the rows that share a key, which is DO DEDUPLICATE. All actions agree if no rows can share one.
+// DO UPDATE has its own checks, in update.go.
 func checkOnConflict(
 	b *clause.Builder, action syntax.Name, t *tabledef.Table, r *relation.Relation, assigned []relation.Column,
 ) bool {
 	switch {
-	case action.Text == "", asksToKeepRows(action, t) && onlyAddsRows(r):
+	case action.Text != "" && t.HasOwnSQL():
+		b.Errorf(action.Pos, "the statement of %s decides what a conflict does; remove the clause", t.Name)
+		return false
+	case action.Text == "", action.Text == syntax.DoUpdate, asksToKeepRows(action, t) && onlyAddsRows(r):
 	case action.Text == syntax.DoNothing && r.Updating && overwritesOthers(t):
 		refuseOverwriting(b, action, t)
 		return false

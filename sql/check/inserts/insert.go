@@ -38,7 +38,7 @@ func Check(b *clause.Builder, s *syntax.Insert, t *tabledef.Table, r *relation.R
 		out = write(b, s.Table.Pos, t, r, assigned, key)
 	}
 	if out != nil {
-		out.KeepsRows = KeepsRows(s, t, r)
+		out.KeepsRows, out.Update = KeepsRows(s, t, r), checkUpdate(b, s, t)
 		requireValues(b, s, out, assigned)
 	}
 	return out

@@ -21,7 +21,7 @@ func TestFirstJobsHaveNoWarnings(t *testing.T) {
 		"docs/sql/user-functions.md", "docs/sql/windows.md", "docs/sql/joins.md", "docs/sql/over.md",
 		"docs/yaml/pipelines.md", "docs/sql/totals-and-rankings.md", "docs/sql/patterns.md", "docs/sql/ttl.md",
 		"docs/yaml/verbs.md", "docs/yaml/csv.md", "docs/yaml/recipes.md", "docs/sql/views.md",
-		"docs/connectors/jdbc.md", "docs/connectors/http.md",
+		"docs/connectors/jdbc.md", "docs/connectors/http.md", "docs/sql/database-statements.md",
 	}
 
 	for _, name := range pages {

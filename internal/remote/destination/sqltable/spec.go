@@ -24,6 +24,11 @@ type Spec struct {
 	// KeepsRows (ON CONFLICT DO NOTHING) makes the sink only insert, and skip a record for which a
 	// unique index already has a row.
 	KeepsRows bool
+	// Statement, unless it is nil, takes the place of the sink's INSERT. Key is then empty, and Table
+	// only names the stored offsets. Update, unless it is nil, takes the place of the upsert's
+	// assignments. With either, the sink skips tombstones.
+	Statement *Statement
+	Update    *Update
 	// KeyFormat is json, int32 or int64. With any other, the keys arrive as text.
 	KeyFormat string
 	// TextKey is true if the pipeline computes the keys as strings. A single key column then takes
@@ -71,7 +76,7 @@ const (
 func (s *Spec) HasRejects() bool { return s != nil && s.Rejects.Table != "" }
 
 // Upserts reports whether a record replaces or deletes the row of its key. s may be nil.
-func (s *Spec) Upserts() bool { return s != nil && len(s.Key) > 0 && !s.KeepsRows }
+func (s *Spec) Upserts() bool { return s != nil && len(s.Key) > 0 && !s.KeepsRows && s.Update == nil }
 
 // KeyNames returns the names of the key columns. s may be nil.
 func (s *Spec) KeyNames() (names []string) {

@@ -37,6 +37,11 @@ func (d dialect) compile(c *kind.Compiler, given verb.Arg, sink *kind.Sink) *sql
 	t.Fields = withColumns(c.Values, written, given.Get("fields"))
 	t.Declared = sink.Types.Declared(t.Fields)
 
+	resolveFields(c.Values, given, t)
+	if t.Statement != nil { // its fields need no columns
+		return t
+	}
+
 	t.TextKey = sink.Types.TextKey
 	for i, part := range kind.KeyPartTypes(c.Values, given.Get("key"), sink) {
 		t.Key[i].Type = cmp.Or(kind.KeyColumnType(sink, t.Fields, t.Key[i].Name, part, len(t.Key) == 1), sqlsink.UntypedKey)
@@ -93,6 +98,7 @@ func (d dialect) parse(c *verb.Compiler, given verb.Arg) *sqltable.Spec {
 		}
 		t.Key = append(t.Key, schema.Field{Name: column.Text})
 	}
+	d.parseOwnSQL(c, given, t)
 	return t
 }
 
@@ -112,7 +118,9 @@ func (d dialect) parseTableName(c *verb.Compiler, a verb.Arg) sqltable.Name {
 func checkRecords(c *verb.Compiler, given verb.Arg, sink *kind.Sink) {
 	sink.RequireObjects(c.Errorf, given)
 	onConflict := given.Get("on_conflict")
-	switch key := given.Get("key"); {
+	switch key, own := given.Get("key"), ownSQL(given); {
+	case own.Given():
+		checkOwnSQL(c, given, own, sink)
 	case onConflict.Text == "nothing" && sink.WritesTable():
 		c.Errorf(onConflict, "would keep the first version of each row, but the sink writes a table, whose rows change; "+
 			"remove on_conflict to overwrite and delete rows, or set it to keep_first to skip their changes")

@@ -26,6 +26,9 @@ type dialect struct {
 	maxColumns, maxKeyColumns int
 	// hasArrays is false if a list becomes JSON.
 	hasArrays bool
+	lexicon   lexicon
+	// assignsInTurn is true if an assignment of an upsert sees the values that earlier ones have set.
+	assignsInTurn bool
 }
 
 // addressKeys are the keys of a section that tell how to reach the database. Only a running job
@@ -34,7 +37,7 @@ var addressKeys = []string{"url", "username", "password"}
 
 // tableProperties returns the keys of a section apart from the address.
 func tableProperties(tableDoc string) []verb.Property {
-	return []verb.Property{
+	return append([]verb.Property{
 		{Name: "table", Required: true, Doc: tableDoc},
 		{Name: "key", Form: verb.Strings,
 			Doc: "The columns that take the record's key. With them the sink upserts and deletes; without them it appends."},
@@ -42,7 +45,8 @@ func tableProperties(tableDoc string) []verb.Property {
 			Doc: "Whether Weir creates the table and adds a column for each known field; false by default."},
 		{
 			Name: "fields", Form: verb.Map, Doc: "Type of each known field to change or to add, " +
-				"such as `timestamp`. `create` uses it for a new column. With `json`, a string is never parsed as JSON.",
+				"such as `timestamp`. `create` uses it for a new column. With `json`, a string is never parsed as JSON. " +
+				"`int32` makes the parameter of a `statement` an `integer`.",
 		},
 		{Name: "rejects", Doc: "The table for refused records. Without it, a refused record blocks its partition."},
 		{Name: "on_conflict", Enum: []string{"nothing", "keep_first"},
@@ -53,9 +57,10 @@ func tableProperties(tableDoc string) []verb.Property {
 				"leave their changes parked (the default), give a row a temporary value, or also delete and insert it."},
 		{Name: "several_clusters", Enum: []string{"true", "false"},
 			Doc: "Whether topics of this name in several Kafka clusters may write the table; false by default."},
-		{Name: "batch", Doc: "Most records that are written at once, from 1 to 100000; 10000 by default."},
+		{Name: "batch", Doc: "Most records that are written at once, from 1 to 100000; 10000 by default, " +
+			"or 1000 with `statement`."},
 		{Name: "timeout", Doc: "The limit for one transaction, from 1s to 1h; 30s by default."},
-	}
+	}, statementProperties()...)
 }
 
 // describe returns what the job must know about a destination that writes the table t. label names

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/topology/internal/destinations/database/sqlsink"
 	"github.com/weirstream/weir/topology/internal/destinations/kind"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -19,16 +20,20 @@ var timeWithDigits = regexp.MustCompile(`^(timestamp|local_timestamp|time)\(([0-
 // only the precisions of whole units, such as 3 for milliseconds. So it gets the type without the
 // precision, which is put into Scale afterwards. The sink compares that with its column's precision.
 //
-// Only a database knows the type json, which is any with the mark Verbatim.
+// Only a database knows the type json, which is any with the mark Verbatim. The same holds for
+// int32, which is int with the precision sqlsink.Int32Digits.
 func withColumns(c *verb.Compiler, known []schema.Field, given verb.Arg) []schema.Field {
-	digits, verbatim := map[string]int{}, map[string]bool{}
+	digits, own := map[string]int{}, map[string]*schema.Type{}
 	given.Items = slices.Clone(given.Items)
 	for i, a := range given.Items {
 		if parts := timeWithDigits.FindStringSubmatch(a.Text); parts != nil {
 			given.Items[i].Text, digits[a.Name] = parts[1], int(parts[2][0]-'0')
 		}
-		if a.Text == "json" {
-			given.Items[i].Text, verbatim[a.Name] = "any", true
+		switch a.Text {
+		case "json":
+			given.Items[i].Text, own[a.Name] = "any", &schema.Type{Verbatim: true}
+		case "int32":
+			given.Items[i].Text, own[a.Name] = "int", &schema.Type{Kind: schema.Int, Precision: sqlsink.Int32Digits}
 		}
 	}
 
@@ -37,8 +42,8 @@ func withColumns(c *verb.Compiler, known []schema.Field, given verb.Arg) []schem
 		if scale, ok := digits[f.Name]; ok {
 			fields[i].Type = &schema.Type{Kind: f.Type.Kind, Scale: scale}
 		}
-		if verbatim[f.Name] {
-			fields[i].Type = &schema.Type{Verbatim: true}
+		if t := own[f.Name]; t != nil {
+			fields[i].Type = t
 		}
 	}
 	return fields

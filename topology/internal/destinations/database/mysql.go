@@ -26,6 +26,7 @@ func MySQLKind() kind.Kind {
 // mySQLDialect has InnoDB's limits for the columns of a table and of an index.
 var mySQLDialect = dialect{
 	parseName: mysql.ParseName, checkColumn: mysql.CheckIdentifier, maxColumns: 1017, maxKeyColumns: 16,
+	lexicon: mySQLLexicon, assignsInTurn: true,
 }
 
 func compileMySQL(c *kind.Compiler, given verb.Arg, sink *kind.Sink) kind.Compiled {

@@ -26,7 +26,7 @@ func PostgresKind() kind.Kind {
 // postgresDialect has PostgreSQL's limits for the columns of a table and of an index.
 var postgresDialect = dialect{
 	parseName: postgres.ParseName, checkColumn: postgres.CheckColumn,
-	maxColumns: 1600, maxKeyColumns: 32, hasArrays: true,
+	maxColumns: 1600, maxKeyColumns: 32, hasArrays: true, lexicon: postgresLexicon,
 }
 
 func compilePostgres(c *kind.Compiler, given verb.Arg, sink *kind.Sink) kind.Compiled {

@@ -182,23 +182,23 @@ func (b *batch) reject(r *record.Record, cause error) {
 // add converts a record to a row and appends it to the batch, or returns why the record does not
 // fit the table. The caller counts the record in b.taken.
 //
-// Some tombstones are skipped. A sink that only inserts, as one without a key does, needs none. A
-// provisional tombstone is not needed either (table.skips). If different Kafka keys can write one
-// row (mergesKeys), batch.admit decides instead, so that the tombstone of one key does not delete
-// what another has written.
+// Some tombstones are skipped. A sink that only inserts, as one without a key does, needs none, nor
+// does one with the user's SQL. A provisional tombstone is not needed either (table.skips). If different
+// Kafka keys can write one row (mergesKeys), batch.admit decides instead, so that the tombstone of one
+// key does not delete what another has written.
 func (b *batch) add(t *table, r *record.Record) error {
 	if r.Value == nil && t.target.KeepsRows {
 		b.leftAlone++
 		return nil
 	}
-	if r.Value == nil && (len(t.key) == 0 || t.skips(r)) {
+	if r.Value == nil && (len(t.key) == 0 || t.target.RunsStatement() || t.skips(r)) {
 		return nil
 	}
 	c, err := b.addCells(t, r)
 	if err != nil {
 		return err
 	}
-	if t.mergesKeys && !t.target.KeepsRows && !b.admit(t, b.cells[c.row:], r) {
+	if t.mergesKeys && t.target.Upserts() && !b.admit(t, b.cells[c.row:], r) {
 		return nil
 	}
 	return b.addToRun(t, c, deletion.IsOfRepair(r, t.topic))
@@ -226,6 +226,9 @@ func (b *batch) setFields(t *table, row []cell, value []byte) error {
 	value = lazyjson.Trim(value)
 	if len(value) == 0 || value[0] != '{' {
 		return errNotObject
+	}
+	if t.own != nil {
+		return b.setParameters(t, row, value)
 	}
 
 	b.otherCase = b.otherCase[:0]
@@ -323,7 +326,7 @@ func (b *batch) addToRun(t *table, c change, guarded bool) error {
 			b.written = append(b.written, i)
 		}
 	}
-	if len(b.written) == 0 {
+	if len(b.written) == 0 && t.own == nil {
 		return errNoFields
 	}
 	if n := len(b.runs); n == 0 || b.runs[n-1].guarded != guarded ||

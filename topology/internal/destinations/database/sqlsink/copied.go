@@ -21,13 +21,13 @@ const noteTimeout = time.Minute
 // noteDelivery calls the function resume, which reads the writer's offsets from the database or
 // stores the first ones. Its argument tells whether a note in the checkpoint store says that the
 // job has appended this topic to a table before. Afterwards noteDelivery writes that note. A sink
-// with a key needs no note, because it cannot duplicate rows.
+// with a key needs no note, because it cannot duplicate rows, unless it runs the user's SQL.
 //
 // The note is read before resume and written after it. So if another instance starts at the same
 // time and has written the note, resume also finds that instance's offsets. A note without offsets
 // would be mistaken for a sign of a copy.
 func (s *Sink) noteDelivery(ctx context.Context, first record.Position, resume func(delivered bool) error) error {
-	if s.deliveries == nil || len(s.target.Key) > 0 {
+	if s.deliveries == nil || len(s.target.Key) > 0 && !s.target.RunsStatement() {
 		return resume(false)
 	}
 
@@ -51,6 +51,9 @@ func (s *Sink) noteDelivery(ctx context.Context, first record.Position, resume f
 // topic before, or another table of the database has records of the topic. Only an administrator
 // knows whether the table is a copy, and when it was made.
 func (w *writer) checkUnknownRows(ctx context.Context, c *conn, t *table, first record.Position, delivered bool) error {
+	if t.target.RunsStatement() {
+		return w.checkNotRun(ctx, c, t, first, delivered)
+	}
 	stored := w.offsets(c, t)
 	if len(t.key) > 0 || t.target.KeepsRows {
 		return nil
@@ -120,21 +123,25 @@ func (o offsets) findOriginal(ctx context.Context, p record.Position) (best orig
 	return best, nil
 }
 
-// refuseCopy returns the error for a table that may be a copy. The error lists the choices of the
-// administrator, with the SQL statements to run. from is zero if the database has no original.
-func (o offsets) refuseCopy(from original, first record.Position, partitions int) error {
+// waysToStart returns two statements for an administrator. proceed copies the offsets of the original
+// table, so that the sink continues from there. begin stores the first offset of the partition, so that
+// the sink writes the whole topic.
+func (o offsets) waysToStart(from original, first record.Position, partitions int) (proceed, begin string) {
 	d := o.conn.dialect()
 	name, relation := d.literal(o.of.Table), o.withRelation(d.literal(o.of.String())+", ")
-	// The statement proceed copies the offsets of the original table, so that the sink continues
-	// from there. The statement begin stores the first offset of the partition, so that the sink
-	// appends the whole topic.
-	proceed := fmt.Sprintf("INSERT INTO %s SELECT %s, topic, %s, next_offset, leader_epoch, topic_id, %s"+
+	proceed = fmt.Sprintf("INSERT INTO %s SELECT %s, topic, %s, next_offset, leader_epoch, topic_id, %s"+
 		"partitions FROM %s WHERE table_name = %s",
 		o.shownName(), name, d.quote("partition"), relation,
 		d.quoteTable(offsetsName(from.name)), d.literal(from.name.Table))
-	begin := fmt.Sprintf("INSERT INTO %s VALUES (%s, '%s', %d, %d, %d, '%s', %s%d)", o.shownName(), name,
+	begin = fmt.Sprintf("INSERT INTO %s VALUES (%s, '%s', %d, %d, %d, '%s', %s%d)", o.shownName(), name,
 		o.topic, first.Partition, first.Offset, first.LeaderEpoch, first.TopicID, relation, partitions)
+	return proceed, begin
+}
 
+// refuseCopy returns the error for a table that may be a copy. The error lists the choices of the
+// administrator, with the SQL statements to run. from is zero if the database has no original.
+func (o offsets) refuseCopy(from original, first record.Position, partitions int) error {
+	proceed, begin := o.waysToStart(from, first, partitions)
 	if from.offset == 0 {
 		return fmt.Errorf("table %s has rows but no offsets, and may be a copy, because the job has delivered the topic "+
 			"before; empty it to have it filled again, or copy its rows of %s as they were at the time of the copy; "+

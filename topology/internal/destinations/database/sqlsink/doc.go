@@ -88,6 +88,10 @@
 //
 // With ON CONFLICT DO NOTHING, the sink only inserts, and skips the records whose rows exist (keep.go).
 //
+// # The user's SQL
+//
+// A sink can run its own statement for each record, or its own assignments for an existing row (own.go).
+//
 // # Refused records
 //
 // An error of the server identifies the refused row only in free text. The writer therefore halves

@@ -87,7 +87,8 @@ func (b *batch) insertNew(ctx context.Context, c session, changes []change, inse
 }
 
 // keptSuffix names a row of weir_offsets, TOPIC@kept.1 for partition 0. The row tells that a sink has
-// delivered the topic with ON CONFLICT DO NOTHING. This is a stored format, whose version is the digit.
+// delivered the topic with ON CONFLICT DO NOTHING, or with the user's SQL. This is a stored format, whose
+// version is the digit.
 //
 // The records that were left alone stay in the topic. If an edit or a rollback removes the clause,
 // a writer that lags, a repair or a redrive would apply them to rows that the job has never written.
@@ -111,9 +112,10 @@ func (o offsets) checkNotKept(ctx context.Context, t *table) error {
 	if err != nil || !marked {
 		return err
 	}
-	return fmt.Errorf("topic %s has records that were to leave the existing rows of table %s alone, but the sink "+
+	return fmt.Errorf("topic %s has records that were not to replace the existing rows of table %s, but the sink "+
 		"would now overwrite and delete those rows; to keep them, restore ON CONFLICT DO NOTHING "+
-		"(%s.on_conflict: nothing); to let only new results replace rows, give the sink a new topic; "+
+		"(%s.on_conflict: nothing), DO UPDATE or the sink's statement; "+
+		"to let only new results replace rows, give the sink a new topic; "+
 		"to let a rebuild overwrite edited rows too, with the records that were skipped, run: "+
 		"DELETE FROM %s WHERE table_name = %s AND topic = %s",
 		o.topic, o.of, t.dialect.section, o.shownName(), o.literal(o.of.Table), o.literal(o.topic+keptSuffix))

@@ -138,9 +138,13 @@ func (c *mySession) checkTable(ctx context.Context, t *table) error {
 		}
 	}
 	if columns := t.knownColumns(); len(columns) > 0 {
-		if _, err := c.prepare(ctx, myInsert(t, columns).text(1)); err != nil {
+		insert := myInsert(t, columns)
+		if _, err := c.prepareWith(ctx, insert.text(1), insert.own); err != nil {
 			return err
 		}
+	}
+	if t.target.RunsStatement() { // such a table is never filled again
+		return nil
 	}
 	return c.warnIfEmptied(ctx, t)
 }

@@ -196,7 +196,12 @@ func (c *mySession) execPrepared(ctx context.Context, text string, args []any) (
 // prepare returns the session's prepared statement for text, and creates it if needed. A full cache
 // is emptied completely.
 func (c *mySession) prepare(ctx context.Context, text string) (*sql.Stmt, error) {
-	if s := c.prepared[text]; s != nil {
+	return c.prepareWith(ctx, text, "")
+}
+
+// prepareWith is prepare for a text that ends with SQL of the user, own, which stays as it is written.
+func (c *mySession) prepareWith(ctx context.Context, text, own string) (*sql.Stmt, error) {
+	if s := c.prepared[text+own]; s != nil {
 		return s, nil
 	}
 	if len(c.prepared) == maxPrepared {
@@ -206,9 +211,9 @@ func (c *mySession) prepare(ctx context.Context, text string) (*sql.Stmt, error)
 		clear(c.prepared)
 	}
 
-	s, err := c.my.PrepareContext(ctx, withBackticks(text))
+	s, err := c.my.PrepareContext(ctx, withBackticks(text)+own)
 	if err == nil {
-		c.prepared[text] = s
+		c.prepared[text+own] = s
 	}
 	return s, c.ended(err)
 }
@@ -224,6 +229,9 @@ func (c *mySession) transact(ctx context.Context, t *table, p purpose, body func
 			return err
 		}
 		defer c.release(ctx, "DO release_lock("+lock+")")
+	}
+	if t.callsProcedure() {
+		return c.transactInXA(ctx, body)
 	}
 
 	err := c.exec(ctx, "BEGIN")

@@ -26,6 +26,8 @@ const (
 // myStatement is a statement that repeats a part for each row.
 type myStatement struct {
 	before, row, separator, after string
+	// own is SQL of the user, which follows after. Its double quotes may enclose strings, and must stay.
+	own string
 	// columns has the column of each parameter in row.
 	columns []int
 	maxRows int
@@ -43,6 +45,9 @@ func myInsert(t *table, columns []int) myStatement {
 		row:    "(" + strings.TrimSuffix(strings.Repeat("?,", len(columns)), ",") + ")",
 
 		separator: ",", columns: columns, maxRows: myInsertRows,
+	}
+	if t.target.Update != nil {
+		s.after, s.own = " ON DUPLICATE KEY UPDATE "+keyGuard(t), myUpdate(t)
 	}
 	if !t.target.Upserts() {
 		return s
@@ -99,6 +104,8 @@ func (c *mySession) writeRows(ctx context.Context, t *table) error {
 	for _, r := range c.batch.runs {
 		var err error
 		switch {
+		case t.own != nil:
+			err = c.apply(ctx, t, myStatement{own: t.own.sql, columns: t.own.parameters, maxRows: 1}, r.changes)
 		case t.target.KeepsRows:
 			err = c.writeNew(ctx, t, r)
 		case r.guarded:
@@ -178,7 +185,12 @@ func (c *mySession) apply(ctx context.Context, t *table, s myStatement, changes 
 		if err != nil {
 			return err
 		}
-		if _, err := c.execPrepared(ctx, s.text(n), args); err != nil {
+		prepared, err := c.prepareWith(ctx, s.text(n), s.own)
+		if err != nil {
+			return err
+		}
+		_, err = prepared.ExecContext(ctx, args...)
+		if err := c.ended(err); err != nil {
 			return err
 		}
 		rest = rest[n:]
@@ -204,8 +216,8 @@ func (c *mySession) parameters(t *table, columns []int, changes []change) ([]any
 // fittingRows returns how many of the first changes go into one request. That is 0 or a power of
 // two, so that a few prepared statements serve all batches.
 func (c *mySession) fittingRows(s myStatement, changes []change) (rows int) {
-	size := myPacketBytes + len(s.before) + len(s.after)
-	for n := 1; n <= min(len(changes), s.maxRows, myMaxParameters/len(s.columns)); n++ {
+	size := myPacketBytes + len(s.before) + len(s.after) + len(s.own)
+	for n := 1; n <= min(len(changes), s.maxRows, myMaxParameters/max(len(s.columns), 1)); n++ {
 		size += len(s.row) + len(s.separator)
 		for _, i := range s.columns {
 			size += myParameterBytes + len(c.batch.textOf(c.batch.cells[changes[n-1].row+i]))

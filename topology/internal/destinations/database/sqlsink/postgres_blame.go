@@ -70,7 +70,7 @@ func (c *pgSession) blame(ctx context.Context, t *table, err error) error {
 		return &rowError{cause: e.cause, unparsable: failsToParse(ctx, c, t, e.cause.Code)}
 	case c.batch.taken == 1 && e.cause.Routine == routingRoutine:
 		return fmt.Errorf("%w: %w", errNoPartition, redact.Text(e))
-	case c.batch.taken == 1:
+	case c.batch.taken == 1 && t.own == nil: // only the sink's INSERT tells which columns are written
 		return blameSequence(ctx, c, t, e)
 	}
 	return err

@@ -149,7 +149,7 @@ func (c *pgSession) checkTable(ctx context.Context, t *table) error {
 	if err := checkStatements(ctx, c, t); err != nil {
 		return err
 	}
-	return c.offsets(t).checkIdentity(ctx)
+	return c.offsets(t).checkIdentity(ctx, t.target.RunsStatement())
 }
 
 func (c *pgSession) hasTable(ctx context.Context, name sqltable.Name) (bool, error) {

@@ -31,8 +31,9 @@ func (c *pgSession) offsets(t *table) pgOffsets { return pgOffsets{offsets{conn:
 // checkIdentity handles a table that was moved, replaced or renamed since its offsets were stored.
 // An empty table starts from scratch, and a table that was moved to another schema continues. For a
 // replaced or renamed table that has rows, the sink cannot tell which records those rows reflect.
-// It returns an error that lets an administrator decide.
-func (o pgOffsets) checkIdentity(ctx context.Context) error {
+// It returns an error that lets an administrator decide. With the user's SQL (runsStatement), it does
+// so for an empty table too.
+func (o pgOffsets) checkIdentity(ctx context.Context, runsStatement bool) error {
 	if err := o.followMove(ctx); err != nil {
 		return fmt.Errorf("look for the offsets in other schemas: %w", err)
 	}
@@ -44,17 +45,20 @@ func (o pgOffsets) checkIdentity(ctx context.Context) error {
 	if rows, err := o.query(ctx, find); err != nil || len(rows) == 0 {
 		return err
 	}
-	if err := o.session.transactAfter(ctx, definitionLock, func() error { return o.resetIfEmpty(ctx) }); err != nil {
-		return err
+	problem := "the table was replaced or renamed;"
+	if !runsStatement {
+		problem = "the table was replaced or renamed, and is not empty; empty it to have it filled again, or"
+		if err := o.session.transactAfter(ctx, definitionLock, func() error { return o.resetIfEmpty(ctx) }); err != nil {
+			return err
+		}
 	}
 
 	rows, err := o.query(ctx, find)
 	if err != nil || len(rows) == 0 {
 		return err
 	}
-	return fmt.Errorf("the table was replaced or renamed, and is not empty; empty it to have it filled again, "+
-		"or keep the offsets with: UPDATE %s SET table_name = %s, relation = %s WHERE table_name = %s",
-		o.name(), rows[0][0], rows[0][1], rows[0][2])
+	return fmt.Errorf("%s keep the offsets with: UPDATE %s SET table_name = %s, relation = %s WHERE table_name = %s",
+		problem, o.name(), rows[0][0], rows[0][1], rows[0][2])
 }
 
 // resetIfEmpty removes the mismatched offsets, unless the table has rows.

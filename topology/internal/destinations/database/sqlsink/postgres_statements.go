@@ -43,6 +43,8 @@ func (c *pgSession) writeRuns(ctx context.Context, t *table) error {
 	for _, r := range c.batch.runs {
 		var err error
 		switch {
+		case t.own != nil:
+			err = c.runStatement(ctx, t, r.changes)
 		case t.target.KeepsRows:
 			err = c.writeNew(ctx, t, r)
 		case r.guarded:
@@ -74,7 +76,7 @@ func queueChanges(ctx context.Context, p *pipeline, t *table, r run) error {
 	deleting := []statement{t.deleteStatement(p.conn.batch.removal(t))}
 	upserting := []statement{t.insertStatement(r.columns)}
 	grouping := t.grouping
-	if check, needed := t.identityCheck(r.columns); needed {
+	if check, needed := t.identityCheck(r.columns); needed && t.target.Upserts() {
 		upserting = append(upserting, check)
 		grouping = max(grouping, inOrder)
 	}
@@ -173,6 +175,8 @@ func (t *table) insertStatement(columns []int) statement {
 		return t.statement(columns, insert, "")
 	case t.target.KeepsRows: // only to check the key's index; see writeNew
 		return t.statement(columns, insert, t.keepingKey())
+	case t.target.Update != nil:
+		return t.statement(columns, insert, pgUpdate(t))
 	}
 
 	var updates []string

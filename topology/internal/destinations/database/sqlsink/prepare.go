@@ -114,6 +114,10 @@ func (t *table) fieldNames(fields []schema.Field) string {
 // in the table of rejects. A NOT NULL column without a field passes if a default, a trigger or a
 // field that the pipeline does not know may fill it.
 func (t *table) check() error {
+	if t.own != nil { // the server has checked the statement
+		return nil
+	}
+
 	var problems []string
 	for _, f := range knownFields(t.target) {
 		if i, ok := t.byName[f.Name]; !ok {

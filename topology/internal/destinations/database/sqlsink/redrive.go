@@ -248,6 +248,9 @@ func (d *redrive) checkNewest(ctx context.Context, c *conn, r reject) error {
 	if r.offset >= now.next[r.partition] && !d.options.Overwrite {
 		return errUnverified // the offset was set back, or the topic was recreated
 	}
+	if d.table.target.RunsStatement() && !d.options.Overwrite {
+		return errUnverified // the user's SQL may undo the effect of a later record
+	}
 
 	row, hasRow := d.history.rowOf(r.key)
 	if !hasRow {

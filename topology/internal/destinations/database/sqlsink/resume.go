@@ -30,7 +30,7 @@ func (w *writer) Resume(ctx context.Context, first record.Position, ends []int64
 	isRecreated := first.TopicID.Replaces(w.stored.TopicID)
 	// If the topic has gained partitions, older values of this partition's keys may be in other
 	// partitions; see growth.go. w.unread lists those. The order matters only to a table with a key.
-	if len(w.sink.target.Key) > 0 {
+	if w.sink.target.NeedsKeyOrder() {
 		w.unread = predecessors(first, ends)
 	}
 	// Only the first write of a partition must wait for those partitions (w.after). If the stored
@@ -53,10 +53,15 @@ func (w *writer) resume(ctx context.Context, c *conn, first record.Position, del
 	if err != nil {
 		return err
 	}
+	if t.target.RunsStatement() {
+		if err := w.sink.checkNoneParked(ctx, c, t); err != nil {
+			return err
+		}
+	}
 	if err := w.loadOrStart(ctx, c, t, first, delivered); err != nil {
 		return err
 	}
-	if t.target.KeepsRows {
+	if t.target.KeepsRows || t.target.RunsStatement() {
 		return w.offsets(c, t).markKept(ctx, first, w.partitions)
 	}
 	return w.offsets(c, t).checkNotKept(ctx, t)
@@ -113,7 +118,7 @@ func (w *writer) load(ctx context.Context, c *conn, t *table, first record.Posit
 	}
 	w.topic = cmp.Or(topic, first.Topic)
 
-	if len(t.key) > 0 {
+	if t.target.NeedsKeyOrder() {
 		if err := w.offsets(c, t).checkGrowth(ctx, first, w.partitions); err != nil {
 			return err
 		}

@@ -72,6 +72,9 @@ type catalog interface {
 	readCatalog(ctx context.Context, t *table) error
 	// readUnique adds the unique indexes, for a sink that leaves existing rows alone.
 	readUnique(ctx context.Context, t *table) error
+	// describeStatement sets the SQL of the sink's own statement, and the types of its parameters. It
+	// fails if the server does not accept that statement.
+	describeStatement(ctx context.Context, t *table) error
 	// checkTable adds the database's own checks to table.check. When it is called, weir_offsets
 	// exists, and so does the table of rejects if the sink has one.
 	checkTable(ctx context.Context, t *table) error

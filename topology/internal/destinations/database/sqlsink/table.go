@@ -48,6 +48,8 @@ type table struct {
 	// needsTarget is true if PostgreSQL has an exclusion constraint or a deferrable unique one.
 	unique      []conflictIndex
 	needsTarget bool
+	// own is nil unless the sink has its own statement, whose parameters are then in columns; see own.go.
+	own *ownStatement
 	// warnings has a remedy for each message that the sink logs once.
 	warnings map[string]string
 	// spellings and topic are those of the Sink.
@@ -78,6 +80,9 @@ var errNoTable = errors.New("the table does not exist; create it, or set create:
 
 // readTable reads the catalog. It returns errNoTable if there is no such table.
 func readTable(ctx context.Context, c session, target *sqltable.Spec) (*table, error) {
+	if target.Statement != nil {
+		return readForStatement(ctx, c, target)
+	}
 	t := &table{
 		target: target, dialect: c.dialect(), name: target.Table, read: time.Now(),
 		byName: map[string]int{}, warnings: map[string]string{},
@@ -86,6 +91,9 @@ func readTable(ctx context.Context, c session, target *sqltable.Spec) (*table, e
 		return t, err
 	}
 	t.fitColumns()
+	if target.Update != nil { // every record of a key counts
+		t.grouping = max(t.grouping, inOrder)
+	}
 	if target.KeepsRows {
 		return t, c.readUnique(ctx, t)
 	}

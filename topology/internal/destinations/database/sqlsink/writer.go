@@ -292,10 +292,11 @@ func (w *writer) claim(ctx context.Context, stored offsets, next cursor) error {
 }
 
 // adaptLimit halves the size of the next transaction after a timeout, and doubles it after a quick
-// success.
+// success. It also halves it after a deadlock in the user's SQL, with which all partitions may change the
+// same rows.
 func (w *writer) adaptLimit(t *table, records int, took time.Duration, err error) {
-	switch {
-	case errors.Is(err, context.DeadlineExceeded), t.dialect.classify(err) == tooSlow:
+	switch class := t.dialect.classify(err); {
+	case errors.Is(err, context.DeadlineExceeded), class == tooSlow, class == deadlocked && t.target.RunsStatement():
 		w.limit = max(1, records/2)
 	case err == nil && took < t.target.Timeout/4:
 		w.limit = min(2*w.limit, t.target.Batch)
