@@ -156,6 +156,7 @@ func (d *document) config(flags *pflag.FlagSet) (*Config, error) {
 	d.cutDigitsOfScript(&c.Spec)
 	c.resolveCompiler()
 	c.Graph = d.compile(c.Spec)
+	d.report(d.findOwnRows(c).refusals)
 	c.resolveStore(DefaultStoreDir, d.bounded || c.ScriptBound() != "")
 	// A variable or a flag on another machine could correct the errors that validate finds, so they
 	// all count as unresolved.

@@ -29,7 +29,7 @@ CREATE TABLE db (n BIGINT PRIMARY KEY, c BIGINT) WITH ('connector' = 'jdbc', 'ur
 INSERT INTO db SELECT HOUR(ts), SUM(k_id) FROM a GROUP BY HOUR(ts);
 CREATE TABLE archive WITH ('connector' = 'filesystem', 'path' = 's3a://bucket/a', 'format' = 'csv',
   'csv.null-literal' = '', 'sink.rolling-policy.file-size' = '64MB', 'sink.rolling-policy.rollover-interval' = '1 h')
-AS SELECT c FROM a JOIN db FOR SYSTEM_TIME AS OF a.p ON a.n = db.n;
+AS SELECT c FROM a LEFT JOIN db FOR SYSTEM_TIME AS OF a.p ON a.n = db.n;
 `
 
 func TestAVariableMeansItsValueInEveryOption(t *testing.T) {

@@ -13,7 +13,8 @@ import (
 
 // warnings returns the likely mistakes that do not make the configuration invalid.
 func (d *document) warnings(c *Config) []Fault {
-	return slices.Concat(d.environmentWarnings(), c.tracingWarnings(), d.lint(c, nil), d.tableWaits(c))
+	ofLookups, advice := d.ownRowWarnings(c)
+	return slices.Concat(d.environmentWarnings(), c.tracingWarnings(), d.lint(c, nil), ofLookups, advice, d.tableWaits(c))
 }
 
 // tableWaits returns one warning if steps wait for a quiet source by default. A bounded run reads its
@@ -34,7 +35,8 @@ func (c *Config) IsAdvice(warning Fault) bool {
 		return false
 	}
 	isOfScript := c.doc.script != nil && slices.Contains(c.doc.script.advice, warning)
-	return isOfScript || slices.Contains(c.doc.tableWaits(c), warning)
+	_, ofLookups := c.doc.ownRowWarnings(c)
+	return isOfScript || slices.Contains(ofLookups, warning) || slices.Contains(c.doc.tableWaits(c), warning)
 }
 
 // lint returns the warnings about the file, its script and the expressions of c, in the order of

@@ -30,3 +30,9 @@ func StreamsBefore(g *Graph, topic string) map[string]bool {
 	}
 	return g.inner().Feeding(streams)
 }
+
+// StreamsFeeding returns the set of the given streams, and of all sources and operators that feed them.
+func StreamsFeeding(g *Graph, streams []string) map[string]bool { return g.inner().Feeding(streams) }
+
+// LooksUpOwnResults reports whether o is a lookup whose results reach its own table through a topic.
+func LooksUpOwnResults(g *Graph, o *OperatorNode) bool { return g.inner().LooksUpOwnResults(o) }

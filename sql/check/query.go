@@ -47,6 +47,7 @@ func (c *checker) block(name string, s *syntax.Select) *relation.Relation {
 		c.declare(v.Name, c.view(name+"-"+v.Name.Text, v))
 	}
 	_, previously := c.Hints(s)
+	defer clause.WarnOfUnusedLookups(c.Builder, s.Hints)
 	q := clause.Context{
 		Name: name, Previously: previously, Where: s.Where, Hints: s.Hints, Grouped: s.Grouped || s.Distinct,
 	}

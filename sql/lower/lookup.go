@@ -3,6 +3,7 @@ package lower
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/weirstream/weir/internal/facts/types"
@@ -60,6 +61,10 @@ func (l *lowering) lookup(r *relation.Relation) stream {
 	if k.On != nil {
 		verb.setExpr("on", k.On, analysis.OfLookupCondition(k)...)
 	}
+	if k.Retry != nil {
+		verb.sub("retry").set("after", k.Retry.After)
+		verb.sub("retry").set("times", strconv.Itoa(k.Retry.Times))
+	}
 	if prefilter := l.lookupPrefilter(r); prefilter != nil {
 		verb.setExpr("prefilter", prefilter)
 	}
@@ -94,11 +99,12 @@ func setPick(verb section, pick relation.Pick) {
 //   - a lookup whose results also go to another query or to a sink, which need all rows;
 //   - changing rows, whose results are stored and must survive an edit of that WHERE;
 //   - a lookup of the best match, which would take another in place of a dropped row;
+//   - a lookup with retries, which would take a dropped row for a missing one;
 //   - a lookup by primary key, whose single row is not worth a filter.
 func (l *lowering) lookupPrefilter(r *relation.Relation) (all *expr.Expr) {
 	k, readers := r.Unnest.Lookup, l.demand.readers[r]
 	onlyFeedsQuery := l.demand.outputs[r] == nil && len(readers) == 1 && readers[0].Query != nil
-	if k.Outer || k.OneAtMost() || r.Updating || !onlyFeedsQuery {
+	if k.Outer || k.OneAtMost() || r.Updating || k.Retry != nil || !onlyFeedsQuery {
 		return nil
 	}
 

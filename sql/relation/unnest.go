@@ -64,9 +64,18 @@ type Lookup struct {
 	// Outer is true for LEFT JOIN, and equals Outer of the Unnest. Unique is true if By covers the
 	// PRIMARY KEY. Unless there is a Pick, a second match is then a record error.
 	Outer, Unique bool
+	// Retry is nil unless a hint asks to repeat a lookup that finds no row.
+	Retry *Retry
 
 	// Used has the names of the columns that the query reads.
 	Used map[string]bool
+}
+
+// Retry tells how often a lookup is repeated at most, and after which pause.
+type Retry struct {
+	// After is a duration as a pipeline file writes it.
+	After string
+	Times int
 }
 
 // OneAtMost reports whether a row has no more than one result. The rows of a parent that is a table

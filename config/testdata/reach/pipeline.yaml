@@ -34,7 +34,7 @@ operators:
   deduplicate: {from: rows, key: n, deduplicate: {within: 1h}}
   match: {from: rows, key: n, match: {pattern: A, within: 1m, define: {A: n > 0}, select: {m: last(A.n)}}}
   join: {from: rows, key: n, join: {with: file, select: {n: left.n}}}
-  lookup: {from: rows, lookup: {postgres: {url: "postgres://127.0.0.1:1/db", table: t}, columns: {id: int}, by: {id: n}, keep: {n: n}}}
+  lookup: {from: rows, lookup: {postgres: {url: "postgres://127.0.0.1:1/db", table: shops}, columns: {id: int}, by: {id: n}, keep: {n: n}}}
   top: {from: rows, key: n, top: {n: 1, by: n}}
   last_row: {from: totals, key: n, last_row: true}
   map_once: {from: totals, map_once: {n: n}}

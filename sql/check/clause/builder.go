@@ -26,6 +26,7 @@ type Builder struct {
 	MissingBounds int
 	// JoinHints has the positions of the entries of STATE_TTL that a join has used for one of its
 	// sides. Hints skips those entries, so that they do not become the TTL of the query itself too.
+	// It also has the positions of the hints LOOKUP that a join has applied.
 	JoinHints map[syntax.Pos]bool
 	// Ensured has the equalities of WHERE that a lookup in a database has checked already. Where
 	// does not check them again; the type explains why it must not.

@@ -39,6 +39,7 @@ func CheckLookup(b *clause.Builder, q clause.Context, def *syntax.Join, left, ri
 	checkLookupClause(b, def, left, right)
 
 	k := &relation.Lookup{Table: right.Table, Outer: def.Type == syntax.Left, Used: map[string]bool{}}
+	k.Retry = hintedRetry(b, q, right)
 	j := &relation.Join{Left: clause.NewSide(left, "l_", def.Pos), Right: lookupSide(k, right)}
 	on, names := using(b, def, [2]*relation.Side{j.Left, j.Right})
 	if def.On != nil {

@@ -12,8 +12,9 @@ import (
 // loops refuses a sink whose records can return to it, and dead letters in a topic that the job reads.
 func (c *compilation) loops() {
 	for _, s := range c.spec.Sinks {
-		// Feeding has all streams upstream of the sink, also through topics that the job writes.
-		returns := func(source string) bool { return c.graph.Feeding(s.From)[source] }
+		// Driving has all streams that can cause a record of the sink, also through topics that the job
+		// writes. The table of a lookup is not among them.
+		returns := func(source string) bool { return c.graph.Driving(s.From)[source] }
 		c.refuseReaders("sinks."+s.Name+".topic", s.Topic, returns)
 		// A sink with topic_from lists the topics that it may write.
 		for _, listed := range (verb.Arg{Items: s.Routing}).Get("topics").Items {

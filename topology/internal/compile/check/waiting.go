@@ -16,11 +16,13 @@ import (
 //
 // Holding orders back would stall that table too. So a source that feeds the table of any lookup is
 // never held.
+//
+// No remedy makes a lookup in its own results wait for them, so package config only gives advice there.
 func (l *linter) streamsThatCannotWait(g *dag.Graph) {
 	var lookups []*dag.OperatorNode
 	var tables []string
 	for i := range g.Operators {
-		if o := &g.Operators[i]; g.LooksUpTopic(o) {
+		if o := &g.Operators[i]; g.LooksUpTopic(o) && !g.LooksUpOwnResults(o) {
 			lookups = append(lookups, o)
 			tables = append(tables, o.Sides[verb.Right].From...)
 		}

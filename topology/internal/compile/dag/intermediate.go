@@ -3,6 +3,8 @@ package dag
 import (
 	"cmp"
 	"slices"
+
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // An intermediate topic is one that a sink of a job writes and a source of the same job reads. The
@@ -11,6 +13,10 @@ import (
 // With "INSERT INTO clean SELECT ... FROM raw" and a second query that reads clean, records leave
 // the job and come back. The graph has no edge for that. This file adds those edges, so that
 // package check can refuse a job that would feed itself or wait for itself.
+//
+// The results of a lookup may return to its own table. That is no cycle for the records, because a
+// change of the table causes no result. Nor does anything wait in a cycle: the lookup needs only the
+// rows that are committed already.
 
 // IntermediateTopics lists the topics that g both writes and reads. If the writers of topic B may
 // have to wait for the records of topic A, then A is listed before B.
@@ -48,6 +54,32 @@ func (g *Graph) SourcesWriting(topic string) (names []string) {
 		}
 	}
 	return names
+}
+
+// AwaitedWriters is SourcesWriting without the sources that are only the table of a lookup in its own
+// results. Following it from topic to topic therefore comes to an end.
+func (g *Graph) AwaitedWriters(topic string) []string {
+	names := g.SourcesWriting(topic)
+	if names == nil {
+		return nil
+	}
+	upstream := reachable(g.withoutOwnTables(g.inputEdges()), g.writersOf(topic))
+	return slices.DeleteFunc(names, func(name string) bool { return !upstream[name] })
+}
+
+// LooksUpOwnResults reports whether o is a lookup whose results reach its own table through a topic.
+func (g *Graph) LooksUpOwnResults(o *OperatorNode) bool {
+	return g.LooksUpTopic(o) && g.Feeding(o.Sides[verb.Right].From)[o.Name]
+}
+
+// withoutOwnTables removes from edges the table of each lookup in its own results, and returns them.
+func (g *Graph) withoutOwnTables(edges map[string][]string) map[string][]string {
+	for i := range g.Operators {
+		if o := &g.Operators[i]; g.LooksUpOwnResults(o) {
+			edges[o.Name] = o.From
+		}
+	}
+	return edges
 }
 
 // inputEdges returns the inputs of each operator.
@@ -92,7 +124,7 @@ func (g *Graph) Driving(streams []string) map[string]bool {
 // pause for the watermark of clean, which cannot advance without raw. The result for the topic
 // clean contains its own source, which shows the cycle.
 func (g *Graph) AwaitedBy(topic string) map[string]bool {
-	edges, inputs := g.recordEdges(), g.inputEdges()
+	edges, inputs := g.withoutOwnTables(g.recordEdges()), g.inputEdges()
 	for i := range g.Operators {
 		o := &g.Operators[i]
 		// Sources hold each other back only in an operator that has state and uses the watermark.

@@ -88,7 +88,7 @@ func (p *planner) sourcesOf(node *dag.SourceNode) (list []physical.Source) {
 	source.MayBeLate = node.Demand.Lateness
 	source.Filled = node.Fill != nil
 	source.DatesDeletes = node.DatesDeletes()
-	source.Writers = p.graph.SourcesWriting(node.Topic)
+	source.Writers = p.graph.AwaitedWriters(node.Topic)
 	// A TTL downstream needs a watermark. Without event time, it is estimated from Kafka timestamps. A
 	// basic plan (not full) has no such estimate.
 	if node.Time == nil && p.full && node.Demand.Expiry {

@@ -48,12 +48,14 @@ type FetchLimits struct {
 	// Batch limits the records of one fetch. Fetches limits the concurrent fetches of an instance.
 	Batch, Fetches int
 	Timeout        time.Duration
+	Retry          MissRetry
 }
 
 // Fetcher builds operators that enrich records from a Store.
 type Fetcher struct {
 	settings settings
 	store    Store
+	retry    MissRetry
 }
 
 // NewFetcher returns the part of an operator that its subtasks share.
@@ -62,12 +64,12 @@ func NewFetcher(store Store, limits FetchLimits) *Fetcher {
 	s := settings{batch: limits.Batch, lanes: 1}
 	s.throttle = service.NewThrottle(limits.Timeout, limits.Fetches, limits.Batch)
 	s.input.Shape.Format = format.Raw
-	return &Fetcher{settings: s, store: store}
+	return &Fetcher{settings: s, store: store, retry: limits.Retry}
 }
 
 // New returns the operator of one subtask.
 func (f *Fetcher) New(ctx *verb.Context, e Enricher) (_ verb.Async, err error) {
-	o := &fetching{enricher: e}
+	o := &fetching{enricher: e, missRetry: f.retry}
 	o.Each = ctx.Each(verb.Func(o.arrive))
 	// The lanes are not keyed, so each entry of a request has exactly one event.
 	if o.dispatcher, err = newLanes(ctx, &f.settings, o, false); err != nil {
@@ -87,7 +89,8 @@ const maxTurnBytes = 8 << 20
 type fetching struct {
 	*dispatcher
 	*step.Each
-	enricher Enricher
+	enricher  Enricher
+	missRetry MissRetry
 	// asked is a time before the current fetch began; see Enricher.Learn.
 	asked time.Time
 
@@ -183,6 +186,7 @@ func (o *fetching) apply(e *entry, outcome *service.Outcome) error {
 	if outcome.State != nil {
 		answer = outcome.State
 		o.enricher.Learn(e.first.value, answer, o.asked)
+		o.retryMiss(e.first, answer)
 	}
 
 	o.stopped = o.stopped || answer == nil || o.resultBytes >= maxTurnBytes

@@ -128,6 +128,7 @@ func (c *compiler) compiled(out *verb.Output, rows call.Store) verb.Compiled {
 	if batch := c.section.Get("batch"); batch.Given() {
 		limits.Batch = int(c.Int(batch, 1, maxBatch))
 	}
+	limits.Retry = c.readRetry()
 	fetcher, l := call.NewFetcher(rows, limits), c.lookup
 	system, title := c.system()
 

@@ -20,6 +20,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/internal/verbs/lookup"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // database has id % 3 rows for each id, whose column n counts from 0.
@@ -81,9 +82,13 @@ func plain(keys string) string {
 }
 
 func (d *database) start(t testing.TB, pipeline string, o offline.Options) *offline.Job {
+	return startWith(t, lookup.WithFinder(d), pipeline, o)
+}
+
+func startWith(t testing.TB, v verb.Verb, pipeline string, o offline.Options) *offline.Job {
 	c, err := config.Parse("job.yaml", []byte(header+pipeline), nil)
 	must(t, err)
-	verbs, err := topology.NewRegistry(lookup.WithFinder(d))
+	verbs, err := topology.NewRegistry(v)
 	must(t, err)
 
 	o.Start = time.UnixMilli(1000)

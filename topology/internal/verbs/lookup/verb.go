@@ -53,6 +53,7 @@ func Verb() verb.Verb {
 				"instead of a record for each."},
 			{Name: "cache", Changeable: true, Form: verb.Section, Keys: cacheProperties(),
 				Doc: "Keeps the rows of recent keys in the memory of each subtask. There is no cache by default."},
+			retryProperty(),
 			{Name: "batch", Changeable: true, Doc: "Most records in one query, from 1 to 10000; 1000 by default, " +
 				"and 100 for an API. Weir never waits to fill a query."},
 			{Name: "timeout", Changeable: true, Doc: "The limit for one query, at least 1s; 10s by default."},
@@ -75,7 +76,7 @@ func cacheProperties() []verb.Property {
 // localKeys are the options that only tell how an instance gets the rows, so instances that differ
 // in them run the same pipeline.
 var localKeys = []string{
-	"postgres", "mysql", endpoint.APIKey, "cache", "batch", "timeout", "stand_in", "prefilter", "unpadded",
+	"postgres", "mysql", endpoint.APIKey, "cache", "retry", "batch", "timeout", "stand_in", "prefilter", "unpadded",
 }
 
 // roles tells which options can affect the results when two pipelines are compared. The sections
