@@ -202,23 +202,27 @@ func (c *Comparison) classOf(r *scan.Record, own []int64) multiset.Class {
 
 // addAll adds the records of a cursor.
 func (c *Comparison) addAll(ctx context.Context, cursor *scan.Cursor, classOf func(*scan.Record) multiset.Class) error {
+	const chunkRecords = 256
 	var records []record.Record
 	for !cursor.Done() {
 		fetched, err := cursor.Next(ctx)
 		if err != nil {
 			return err
 		}
-		records = appendRecords(records[:0], fetched)
-		if err := c.contents.recode(ctx, records); err != nil {
-			return fmt.Errorf("reading the schemas of the records: %w", err)
-		}
-		c.mu.Lock()
-		for i := 0; i < len(records) && err == nil; i++ {
-			err = c.add(ctx, classOf(fetched[i]), &records[i])
-		}
-		c.mu.Unlock()
-		if err != nil {
-			return err
+		for chunk := range slices.Chunk(fetched, chunkRecords) {
+			records = appendRecords(records[:0], chunk)
+			if err := c.contents.recode(ctx, records); err != nil {
+				return fmt.Errorf("reading the schemas of the records: %w", err)
+			}
+
+			c.mu.Lock()
+			for i := 0; i < len(records) && err == nil; i++ {
+				err = c.add(ctx, classOf(chunk[i]), &records[i])
+			}
+			c.mu.Unlock()
+			if err != nil {
+				return err
+			}
 		}
 	}
 	return nil
