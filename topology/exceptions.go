@@ -27,6 +27,9 @@ type Exception struct {
 	Path string `json:"path"`
 	// Text tells what can differ between two runs, and how to avoid that.
 	Text string `json:"text"`
+	// Source, unless it is empty, names a source that causes the exception only if it has several
+	// partitions. Only ReplayExceptions sets it.
+	Source string `json:"-"`
 }
 
 // IsLookup reports whether e is a lookup of the current row of a table. A replay may then join a
@@ -37,7 +40,7 @@ type exceptions []Exception
 
 // addIf adds an exception if it applies and is not listed yet.
 func (e *exceptions) addIf(applies bool, kind, path, text string) {
-	if found := (Exception{kind, path, text}); applies && !slices.Contains(*e, found) {
+	if found := (Exception{Kind: kind, Path: path, Text: text}); applies && !slices.Contains(*e, found) {
 		*e = append(*e, found)
 	}
 }

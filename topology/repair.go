@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/sinkkeys"
+	"github.com/weirstream/weir/topology/internal/compile/reorder"
 	"github.com/weirstream/weir/topology/internal/compile/steps"
 	"github.com/weirstream/weir/topology/internal/runtime/pace"
 	"github.com/weirstream/weir/topology/internal/runtime/window"
@@ -188,8 +189,12 @@ func ReplayExceptions(g *Graph, spec Spec) []Exception {
 		// it sorts by time, their order of arrival decides which.
 		traits := &o.Compiled.Traits
 		picks := traits.Pace.Order == pace.ByArrival || traits.DropsRepeats
-		list.addIf(picks && !o.FollowsTime(), "arrival_order", "operators."+o.Name,
-			"The result depends on the order in which the records of a key arrive from different partitions.")
+		if picks && !o.FollowsTime() {
+			list = append(list, Exception{
+				Kind: "arrival_order", Path: "operators." + o.Name, Source: reorder.DecidingSource(g.inner(), o),
+				Text: "The result depends on the order in which the records of a key arrive from different partitions.",
+			})
+		}
 	}
 	list.sinkClocks(spec)
 	return list
@@ -204,6 +209,12 @@ func ReplayExceptionsWithout(g *Graph, spec Spec, topics []string) []Exception {
 		return slices.Contains(topics, k.Topic)
 	})
 	return ReplayExceptions(g, spec)
+}
+
+// LastRecords describes the streams that are upserted into a topic. source, unless it is empty, is their
+// only source, and the order of each of its partitions decides. deletes is true if they may have tombstones.
+func LastRecords(g *Graph, topic string) (source string, deletes bool) {
+	return reorder.LastRecords(g.inner(), topic)
 }
 
 // LacksSecrets reports whether g cannot run because of Spec.SkipSecrets.

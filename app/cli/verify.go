@@ -156,6 +156,7 @@ func (c *verifyCommand) compare(ctx context.Context) (_ *verification.Report, er
 	}
 	report.Outputs = append(report.Outputs, tables...)
 
+	c.noteDamage(ctx, report.Outputs)
 	for i := range report.Outputs {
 		if o := &report.Outputs[i]; slices.Contains(c.allowedDoubts, o.Name) {
 			o.AllowDoubts()

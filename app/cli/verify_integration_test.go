@@ -155,3 +155,34 @@ func TestVerifyDecodesTheTopicOfATable(t *testing.T) {
 	r.kafka.Produce(r.job+"-shops", kafkatest.Record{Key: []byte("no Avro"), Value: []byte("none")})
 	r.says("v1", []string{"verify", file, "--tables-only", "--wait=0s"}, exitUnchecked, "cannot be decoded")
 }
+
+func TestTheWarningOfATableEndsWhenItsRowsAreRight(t *testing.T) {
+	db := postgrestest.Start(t)
+	t.Setenv("DATABASE_URL", db.URL())
+	db.Query("CREATE TABLE shops (shop text PRIMARY KEY, total int)")
+	r := newFakeRepairRig(t, 0)
+	r.kafka.CreateExactTopic(r.job+"-shops", 1, "cleanup.policy=compact")
+	r.order("a", 1)
+	file := r.script(fmt.Sprintf(shopTotals, r.job, "k"))
+	r.run(file)
+	db.Await("SELECT * FROM shops", "a|1")
+	r.order("b", 20)
+	db.Await("SELECT * FROM shops", "a|1", "b|20")
+
+	db.Query(`CREATE FUNCTION cap() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.total = 9; RETURN NEW; END';
+		CREATE TRIGGER cap BEFORE UPDATE ON shops FOR EACH ROW EXECUTE FUNCTION cap();
+		UPDATE shops SET total = 0 WHERE shop = 'b'`)
+	repair := []string{"rebuild", file, "--tables-only", "--yes"}
+	r.verify(exitDiffers, "differs 0/0/1", file, "--tables-only")
+	r.says("v1", repair, exitDecide, "has total = 9 instead of total = 20; a trigger", "changed 1 repaired rows")
+	r.awaitStatus(file, "wrong rows in table shops")
+
+	// Retention keeps a part of the table from being compared.
+	db.Query("DROP TRIGGER cap ON shops")
+	if err := r.fake.DeleteRecords(r.job+"-shops", 0, 1); err != nil {
+		t.Fatal(err)
+	}
+	r.says("v1", repair, exitDecide, "not all rows of table shops were compared")
+	db.Await("SELECT * FROM shops", "a|1", "b|20")
+	r.awaitStatus(file, "were repaired since", "!wrong rows")
+}

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/spf13/pflag"
@@ -29,14 +30,17 @@ func checkCountLate(delay time.Duration) error {
 	return nil
 }
 
-// noteLate marks a topic whose query has left out late records.
-func (c *verifyCommand) noteLate(o *verification.Output, d *upgrade.Difference) {
-	if d.LateBy == 0 {
-		return
+// noteLate marks an upsert topic in whose query the replay has found late records too, so that a
+// rebuild can count them. It reports whether o is such a topic.
+func (c *verifyCommand) noteLate(o *verification.Output) bool {
+	i := slices.IndexFunc(c.differences, func(d upgrade.Difference) bool { return d.Topic == o.Name && d.LateBy > 0 })
+	if i < 0 || o.Kind != verification.Topic || o.Appended {
+		return false
 	}
-	if !o.Appended { // no rebuild changes appended records
-		c.lateTopics, c.lateBy = append(c.lateTopics, o.Name), max(c.lateBy, d.LateBy, c.options.CountLate)
-	}
+
+	by := c.differences[i].LateBy
+	c.lateTopics, c.lateBy = append(c.lateTopics, o.Name), max(c.lateBy, by, c.options.CountLate)
 	o.Skip("its rows lack late records; --%s=%s shows those rows, and --accept=late takes them as right",
-		countLate, duration.Format(d.LateBy))
+		countLate, duration.Format(by))
+	return true
 }

@@ -197,7 +197,7 @@ func TestVerifyFindsTheRecordsOfAnotherProducer(t *testing.T) {
 	for partition := range int32(3) {
 		r.kafka.Produce(r.job+"-totals", kafkatest.Record{Partition: partition, Key: []byte("x"), Value: []byte("{}")})
 	}
-	report := r.verify(exitDiffers, "differs 0/1/0", file)
+	report := r.verify(exitDiffers, "differs 0/3/0", file)
 	r.says("v1", append(strings.Fields(report.RepairCommand)[1:], "--yes"), exitDecide, "--accept=other-writers")
 }
 

@@ -59,9 +59,7 @@ func (c *verifyCommand) compareTopics(ctx context.Context) ([]verification.Outpu
 	}
 	var upserts []verification.Output
 	for i := range r.Differences {
-		o := topicOutput(&r.Differences[i])
-		c.noteLate(&o, &r.Differences[i])
-		upserts = append(upserts, o)
+		upserts = append(upserts, topicOutput(&r.Differences[i]))
 	}
 	return append(upserts, outputs...), nil
 }

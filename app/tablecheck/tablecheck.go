@@ -83,6 +83,9 @@ func addRetry(first *verification.Repair, retry verification.Output) bool {
 	}
 	first.Written += r.Written
 	first.Deleted += r.Deleted
+	if r.Altered > first.Altered { // the retry has written the altered rows again
+		first.Altered, first.FirstAlteration = r.Altered, r.FirstAlteration
+	}
 	if len(retry.Unchecked) > 0 && r.Written+r.Deleted == 0 || r.Refused >= first.Refused {
 		return false
 	}

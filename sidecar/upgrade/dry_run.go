@@ -58,7 +58,7 @@ func (r *Rebuild) count(ctx context.Context, last *checkpoint.Manifest, progress
 	}
 	options := ahead.Options{
 		Settings: s, Catalog: r.job.Catalog, Request: r.request, Progress: progress,
-		DryRun: true, Verifies: r.options.Verify, Stable: r.stable,
+		DryRun: true, Verifies: r.options.Verify, Stable: r.stable, Unsettled: r.unsettledTopics(last),
 	}
 	appends.attach(ctx, &options)
 	replay, err := ahead.Open(ctx, options, last)
@@ -69,7 +69,7 @@ func (r *Rebuild) count(ctx context.Context, last *checkpoint.Manifest, progress
 
 	progress("replaying the history to count the differences")
 	err = replay.CatchUp(ctx, last)
-	r.stale = replay.Stale
+	r.stale, r.differing = replay.Stale, replay.Differing
 	// A snapshot with a filter can lack the large value that a later update leaves out.
 	hasStopped := failure.NeedsIntervention(err) && !errors.As(err, new(*repair.DoubtError))
 	if hasStopped && r.options.Verify && len(r.reloads) > 0 {
@@ -82,6 +82,7 @@ func (r *Rebuild) count(ctx context.Context, last *checkpoint.Manifest, progress
 		return r.offerStoredRows(ctx, replayFailed(err))
 	}
 	r.late = replay.Late()
+	r.awaitHeldResults(ctx, last)
 	if len(r.Upserts) > 0 || !r.options.Verify {
 		if r.Differences, err = replay.Compare(ctx, last); err != nil {
 			return err

@@ -17,9 +17,8 @@ import (
 
 // The right result of a query leaves late records out, because its WATERMARK says so. A replay
 // therefore drops the records that are too far out of order, as the job did. But nothing tells a
-// straggler that the user chose to drop from the backlog of a producer that hung. So weir verify
-// calls the rows that lack late records neither right nor wrong, until the user decides:
-// --accept=late leaves the records out, and --count-late counts them; see package allowance.
+// straggler that the user chose to drop from the backlog of a producer that hung. So the job keeps
+// them as damage, unless its script asks to drop them. --count-late counts them; see package allowance.
 
 // awaitLateCommitted waits a while until the job has committed the input that it has read, if it
 // reports late records. Its warning comes before that commit, and a replay ends at a commit.

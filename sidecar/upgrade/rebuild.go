@@ -129,6 +129,10 @@ type Rebuild struct {
 	stable map[string][]scan.Span
 	// verified is the checkpoint at which a verification ends, or from which it is planned so far.
 	verified *checkpoint.Manifest
+	// differing is Replay.Differing of a verification. shared are the upsert topics that have records of
+	// other producers.
+	differing map[string]repair.TableDoubt
+	shared    []string
 	// late describes the records that the replay of a dry run has left out.
 	late ahead.Late
 	// loss is nil unless this command has made a substitute for the last checkpoint.

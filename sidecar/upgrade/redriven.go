@@ -34,8 +34,8 @@ func (r *Rebuild) findUnreadCopies(ctx context.Context, client *scan.Client, pos
 	for _, topic := range slices.Compact(topics) {
 		switch err := checkUnread(ctx, client, topic, positions); {
 		case errors.Is(err, errRedriven):
-			r.addRisk(repair.Redriven, "topic %s has redriven records that the job has not read, and that may count "+
-				"twice; let the job catch up first", topic)
+			r.Risks = append(r.Risks, Risk{Kind: repair.Redriven, Input: topic, Text: "topic " + topic + " has redriven " +
+				"records that the job has not read, and that may count twice; let the job catch up first"})
 		case err != nil && !errors.Is(err, scan.ErrNoTopic):
 			return err
 		}

@@ -194,6 +194,7 @@ func (r *Rebuild) findOtherWriters(
 			r.addRisk(repair.OtherWriters, "topic %s has records whose producer only the lost checkpoint could tell; if "+
 				"another program writes the topic too, the rebuild deletes its rows", c.Topic)
 		case errors.Is(err, errOtherWriter):
+			r.shared = append(r.shared, c.Topic)
 			r.addRisk(repair.OtherWriters, "topic %s has records of another producer, or of an earlier release; "+
 				"the rebuild deletes each row that the pipeline does not compute", c.Topic)
 		case scan.IsDenied(err):

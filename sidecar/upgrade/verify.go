@@ -11,7 +11,6 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/base/sleep"
 	"github.com/weirstream/weir/internal/broker/scan"
-	"github.com/weirstream/weir/internal/report/verification"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/revision"
 	"github.com/weirstream/weir/sidecar/internal/state/repair"
@@ -25,7 +24,7 @@ import (
 //   - If input is missing, even equal rows prove nothing. Such a topic gets a shortfall, which is a
 //     reason why rows were not checked.
 //   - If results depend on timing, equal rows are still right, but a differing row need not be
-//     wrong. Such a topic gets a doubt.
+//     wrong. Such a topic gets a doubt; see verify_doubts.go.
 //
 // Only the calls to a service or a database need consent. Without it, the replay leaves out the
 // queries that make them, as a rebuild leaves out the queries that it keeps.
@@ -150,6 +149,12 @@ func (r *Rebuild) verify(ctx context.Context, progress Progress) error {
 		}
 	}
 
+	if again := r.withOvertakenTables(ctx); again != nil {
+		progress("compaction has overtaken the replay, which begins again with the job's rows of that table")
+		*r = *again
+		return r.verify(ctx, progress)
+	}
+
 	counted := r.Differences
 	r.Differences = nil
 	for _, topic := range r.options.Also {
@@ -160,6 +165,9 @@ func (r *Rebuild) verify(ctx context.Context, progress Progress) error {
 		} else {
 			d = counted[i]
 			r.qualify(&d, last)
+			if err := r.addStrays(ctx, &d, last); err != nil {
+				return fmt.Errorf("reading the records of other producers in topic %s: %w", topic, err)
+			}
 		}
 		r.Differences = append(r.Differences, d)
 	}
@@ -283,35 +291,6 @@ func (r *Rebuild) qualify(d *Difference, last *checkpoint.Manifest) {
 	if !isSettled(last, d.Topic) {
 		addDoubt(d, "the job has held results back at each checkpoint, so they may be on their way", lateFaults(d)...)
 	}
-	for _, risk := range r.risksOf(d.Topic) {
-		switch {
-		case risk.Kind == repair.LostHistory:
-			d.Shortfalls = append(d.Shortfalls, risk.Text)
-			addDoubt(d, "input is missing")
-		case !risk.AcceptedBy(r.request):
-			addDoubt(d, "the replay may have other results than the job (--accept="+risk.Kind+
-				" rules that out): "+risk.Text)
-		}
-	}
-}
-
-func addDoubt(d *Difference, because string, faults ...verification.Fault) {
-	d.Doubts = append(d.Doubts, verification.Doubt{Because: because, Faults: faults})
-}
-
-// risksOf returns the risks by which the replay can give a topic other rows than the job should have.
-func (r *Rebuild) risksOf(topic string) []Risk {
-	kinds := []string{repair.LostHistory, repair.UnknownHistory, repair.EarlierStart, repair.Late, repair.Redriven}
-	risks := slices.DeleteFunc(slices.Clone(r.Risks), func(risk Risk) bool {
-		return risk.Topic != "" && risk.Topic != topic || !slices.Contains(kinds, risk.Kind)
-	})
-
-	exceptions := r.options.Exceptions
-	if r.options.ExceptionsWithout != nil {
-		exceptions = r.options.ExceptionsWithout(r.otherTopics(topic))
-	}
-	for _, e := range r.steadyExceptions(topic, exceptions) {
-		risks = append(risks, Risk{Kind: repair.Timing, Text: e.Path + ": " + e.Text})
-	}
-	return append(risks, lastRecordRisks(r.job.Settings.Graph, topic)...)
+	r.doubtInput(d, unused)
+	r.doubtTiming(d, last)
 }

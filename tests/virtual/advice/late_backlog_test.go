@@ -66,6 +66,8 @@ func TestDroppedLateRecordsAreNoDifference(t *testing.T) {
 		u.ends(u.start("weir verify job.sql"), statusUnchecked).
 			says("topic counts its query right", "topic totals its query not checked", "--accept=late takes them as right")
 		u.run("weir verify job.sql --accept=late").says("are right")
+		u.acknowledge()
+		u.run("weir verify job.sql").says("are right")
 	})
 }
 

@@ -56,7 +56,9 @@ func (b *broker) consume(ctx context.Context) {
 		fetched := b.client.PollFetches(ctx)
 		b.mu.Lock()
 		for r := range fetched.RecordsAll() {
-			b.mu.records[r.Topic] = append(b.mu.records[r.Topic], r)
+			if !isSpoilers(r) {
+				b.mu.records[r.Topic] = append(b.mu.records[r.Topic], r)
+			}
 		}
 		b.mu.Unlock()
 	}

@@ -45,6 +45,7 @@
 //   - Each life ends with a few further requests, which show whether the state fits the rows.
 //     weir verify must then count exactly the rows that differ from those of a new job, or say that
 //     it cannot check them. The command that it prints must remove the differences.
+//   - spoil lets another producer delete, alter or add a row for a while. weir verify must report it.
 //
 // Instances and commands run through cli.Run. The broker is kfake.
 //

@@ -192,6 +192,15 @@ var themes = map[string]theme{
 		menu:      append(incidentMenu(), faults[0]), length: 3,
 	},
 	"appends": appendsTheme,
+	"spoiled": {
+		job:       "instances={1|1|3} parallelism={1..2}",
+		always:    []string{"totals", "{windows|regions}", "{residents|notes|picked}"},
+		sometimes: []string{"recent", "enriched"},
+		menu: []string{
+			"{edit EDIT ROLL|" + faults[0] + "|rescale parallelism={1..3}|settle}\nspoil {remove|alter|add} seed={1..999}",
+		},
+		length: 2,
+	},
 	"everything": {
 		job:       "instances={1|1|3} parallelism={1..2}",
 		always:    []string{"totals", "windows", "charged"},

@@ -23,6 +23,7 @@ var incidents = map[string]incident{
 	"hang":       lateBacklog,
 	"recreate":   recreatedTopic,
 	"snapshot":   newSnapshot,
+	"spoil":      spoiledRow,
 	"truncate":   truncatedTable,
 }
 

@@ -3,6 +3,7 @@ package life
 import (
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/weirstream/weir/internal/report/jobstatus"
@@ -41,7 +42,8 @@ func (l *life) hang(o operation) {
 
 	// By default, weir verify may say that it has not checked the rows. With the flag, it must count them.
 	for _, got := range l.checkVerdicts(countLate, "--accept=timing").Outputs {
-		if got.Name == "windows" && len(got.Unchecked) > 0 && !l.damage.lostInput {
+		isOther := func(reason string) bool { return !strings.HasPrefix(reason, "the job knows of damage") }
+		if got.Name == "windows" && slices.ContainsFunc(got.Unchecked, isOther) && !l.damage.lostInput {
 			l.t.Fatalf("weir verify %s has not checked all rows: %+v", countLate, got)
 		}
 	}

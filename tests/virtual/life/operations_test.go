@@ -39,6 +39,8 @@ type life struct {
 	// isTampered is true while an append topic shows other records than it has.
 	isTampered    bool
 	hasRolledBack bool
+	// hasOtherWriter is true once another producer has written to an upsert topic.
+	hasOtherWriter bool
 	// counts has the number of operations, and of each outcome.
 	counts map[string]int
 }

@@ -42,6 +42,9 @@ func (l *life) verify(o operation) {
 			args = append(args, word)
 		}
 	}
+	if l.hasOtherWriter {
+		args = append(args, "--accept=other-writers")
+	}
 	o.words = append(o.words, "succeeds")
 	r := repair{next: l.script, acceptsTiming: strings.Contains(first.RepairCommand, "timing")}
 	reloads := slices.Contains(args, "--reload")
@@ -59,21 +62,26 @@ func (l *life) verify(o operation) {
 	}
 }
 
-func (l *life) checkVerdicts(flags ...string) (reply verdicts) {
+func (l *life) runVerify(flags ...string) (reply verdicts, status int) {
 	args := append([]string{"verify"}, flags...)
 	for _, i := range l.job.instances {
 		args = append(args, "--address", i.http)
 	}
 	calls := l.callees.calls.Load()
 	command := l.job.command(l.script, args...)
-	if status := command.Wait(); !slices.Contains([]int{0, statusDiffers, statusUnchecked, statusInDoubt}, status) {
+	status = command.Wait()
+	if !slices.Contains([]int{0, statusDiffers, statusUnchecked, statusInDoubt}, status) {
 		l.t.Fatalf("weir verify has ended with status %d:\n%s", status, command.Stderr.Tail())
 	}
 	if l.callees.calls.Load() != calls {
 		l.t.Fatal("weir verify has called a service")
 	}
 	must(l.t, json.Unmarshal([]byte(command.Stdout.String()), &reply))
+	return reply, status
+}
 
+func (l *life) checkVerdicts(flags ...string) verdicts {
+	reply, _ := l.runVerify(flags...)
 	for _, got := range reply.Outputs {
 		l.t.Logf("%+v", got)
 		l.counts["verified "+got.Verdict]++
@@ -81,15 +89,21 @@ func (l *life) checkVerdicts(flags ...string) (reply verdicts) {
 			l.checkAppended(got.Name, got.Verdict)
 			continue
 		}
-		if got.Kind != "topic" || l.outputs[got.Name] == nil || got.Verdict == "not_checked" {
+		// The skips of a life lose no record, so their damage hides no wrong row.
+		isSkip := func(reason string) bool { return strings.HasPrefix(reason, "the job knows of damage: --seek") }
+		unchecked := slices.DeleteFunc(slices.Clone(got.Unchecked), isSkip)
+		if got.Kind != "topic" || l.outputs[got.Name] == nil || got.Verdict == "not_checked" && len(unchecked) > 0 {
 			continue
 		}
 		least, most := l.wrongRows(got.Name)
-		if len(got.Unchecked) > 0 {
+		if len(unchecked) > 0 {
 			least = 1
 		}
 		n := got.Missing + got.Extra + got.Different
-		certain := n - got.InDoubt["missing"] - got.InDoubt["extra"] - got.InDoubt["different"]
+		certain := n
+		if l.outputs[got.Name].dependsOnTiming || l.damage.lostInput {
+			certain -= got.InDoubt["missing"] + got.InDoubt["extra"] + got.InDoubt["different"]
+		}
 		if n < least || certain > most {
 			l.t.Fatalf("weir verify reports %+v, but %d to %d rows are wrong", got, least, most)
 		}
@@ -112,13 +126,19 @@ func (l *life) acceptDoubts() {
 	}
 }
 
-// wrongRows returns the bounds for the number of rows in an output that differ from those of a new job.
-func (l *life) wrongRows(name string) (least, most int) {
-	o, fresh := l.outputs[name], reference{}
-	p := l.periodFrom(l.origins[name], l.script.limits[name])
+// freshRows returns the reference of an output for a new job, and the period that it has read.
+func (l *life) freshRows(name string) (reference, period) {
+	fresh, p := reference{}, l.periodFrom(l.origins[name], l.script.limits[name])
 	p.history = l.services.truth()
 	p.to = len(p.history)
-	o.expect(p, fresh)
+	l.outputs[name].expect(p, fresh)
+	return fresh, p
+}
+
+// wrongRows returns the bounds for the number of rows in an output that differ from those of a new job.
+func (l *life) wrongRows(name string) (least, most int) {
+	o := l.outputs[name]
+	fresh, p := l.freshRows(name)
 	for _, k := range keysOf(fresh, o.rows) {
 		got, allowed := o.rows[k], fresh.last(k)
 		switch {

@@ -15,7 +15,8 @@ import (
 // A dry run compares with a topic as of the job's checkpoint, while the job goes on. If the job
 // replaces a row meanwhile, compaction can remove the record from before the checkpoint, and the row
 // then seems to be missing. weir verify must not report such a row. So it remembers the keys that
-// seem to be missing, and looks for them among the records after the checkpoint.
+// seem to be missing, and looks for them among the records after the checkpoint. If the job held
+// results back at that checkpoint, it does the same for all keys that differ.
 
 // errOwnRecord ends the scan of withForeignTail.
 var errOwnRecord = errors.New("the record is from the job")
@@ -56,45 +57,51 @@ func (r *Replay) withForeignTail(
 	return ends, nil
 }
 
-// maxAbsentKeys limits the remembered keys of all topics. Each takes about 20 bytes.
-const maxAbsentKeys = 1 << 20
+// maxSuspects limits the remembered keys of all topics. Each takes about 30 bytes.
+const maxSuspects = 1 << 20
 
-// keySets has the hashes of some keys of each topic.
+// keySets has the hashes of some differing keys of each topic, each with the count that includes it.
 type keySets struct {
-	seed    maphash.Seed
-	byTopic map[string]map[uint64]struct{}
-	size    int
+	seed      maphash.Seed
+	byTopic   map[string]map[uint64]*int64
+	size      int
+	unsettled []string
 }
 
-func newKeySets() *keySets {
-	return &keySets{seed: maphash.MakeSeed(), byTopic: map[string]map[uint64]struct{}{}}
+func newKeySets(unsettled []string) *keySets {
+	return &keySets{seed: maphash.MakeSeed(), byTopic: map[string]map[uint64]*int64{}, unsettled: unsettled}
 }
 
-// add does nothing once the sets have maxAbsentKeys keys.
-func (s *keySets) add(topic string, key []byte) {
-	if s.size == maxAbsentKeys {
+func (s *keySets) isUnsettled(topic string) bool { return slices.Contains(s.unsettled, topic) }
+
+// add does nothing once the sets have maxSuspects keys.
+func (s *keySets) add(topic string, key []byte, count *int64) {
+	if s.size == maxSuspects {
 		return
 	}
 	if s.byTopic[topic] == nil {
-		s.byTopic[topic] = map[uint64]struct{}{}
+		s.byTopic[topic] = map[uint64]*int64{}
 	}
-	s.byTopic[topic][maphash.Bytes(s.seed, key)] = struct{}{}
+	s.byTopic[topic][maphash.Bytes(s.seed, key)] = count
 	s.size++
 }
 
-// remove reports whether the set of a topic had the key.
+// remove takes a key out of its set and its count, and reports whether the set had it.
 func (s *keySets) remove(topic string, key []byte) bool {
 	hash := maphash.Bytes(s.seed, key)
-	_, found := s.byTopic[topic][hash]
-	delete(s.byTopic[topic], hash)
+	count, found := s.byTopic[topic][hash]
+	if found {
+		*count--
+		delete(s.byTopic[topic], hash)
+	}
 	return found
 }
 
-// dropReplaced takes the keys that have a record after the checkpoint out of the added rows of d.
+// dropReplaced takes the suspects that have a record after the checkpoint out of the differences in d.
 // It does nothing unless the replay verifies.
 func (r *Replay) dropReplaced(ctx context.Context, c *checkpoint.Correction, d *Difference) error {
-	absent := r.outputs.absent
-	if absent == nil || d.Added == 0 {
+	suspects := r.outputs.suspects
+	if suspects == nil || len(suspects.byTopic[c.Topic]) == 0 {
 		return nil
 	}
 	client, err := scan.Open(ctx, r.env.Settings.Kafka)
@@ -113,15 +120,19 @@ func (r *Replay) dropReplaced(ctx context.Context, c *checkpoint.Correction, d *
 
 	var replaced int64
 	err = client.Each(ctx, t, t.Spans, func(later *scan.Record) error {
-		if absent.remove(c.Topic, later.Key) {
+		if suspects.remove(c.Topic, later.Key) {
 			replaced++
 			isReplaced := func(e Example) bool { return bytes.Equal(e.Correction.Key, later.Key) }
 			d.Examples = slices.DeleteFunc(d.Examples, isReplaced)
 		}
 		return nil
 	})
-	if replaced > 0 {
-		d.Added -= replaced
+	switch {
+	case replaced == 0:
+	case suspects.isUnsettled(c.Topic):
+		d.Shortfalls = append(d.Shortfalls, fmt.Sprintf("the job has held results back at each checkpoint, and has "+
+			"written %d keys only during the comparison", replaced))
+	default:
 		d.Shortfalls = append(d.Shortfalls, fmt.Sprintf("the job has written %d keys during the comparison "+
 			"whose earlier records were not found; %s keeps compaction from removing those", replaced, scan.LagSetting))
 	}

@@ -76,11 +76,11 @@ type outputs struct {
 	// appends is Options.Appends, and sources are those of the round's plan.
 	appends map[string]Expect
 	sources []topology.Source
-	// mu guards topics and absent during a round.
+	// mu guards topics and suspects during a round.
 	mu     sync.Mutex
 	topics map[string]*Difference
-	// absent has the keys of the added rows. It is nil unless the replay verifies.
-	absent *keySets
+	// suspects has the keys that may only seem to differ. It is nil unless the replay verifies.
+	suspects *keySets
 	// late describes the records that the replay has found late. mu guards it too.
 	late Late
 }
@@ -134,12 +134,9 @@ func (o *outputs) Append(topic string, records []record.Record) error {
 func (o *outputs) Correct(topic string, r *record.Record, hasRow bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.absent != nil && !hasRow {
-		// A rebuild repeats a tombstone that retention may have deleted, but no row is wrong then.
-		if r.Value == nil {
-			return
-		}
-		o.absent.add(topic, r.Key)
+	// A rebuild repeats a tombstone that retention may have deleted, but no row is wrong then.
+	if o.suspects != nil && !hasRow && r.Value == nil {
+		return
 	}
 
 	d := o.of(topic)
@@ -148,6 +145,10 @@ func (o *outputs) Correct(topic string, r *record.Record, hasRow bool) {
 		count = &d.Deleted
 	} else if hasRow {
 		count = &d.Changed
+	}
+
+	if o.suspects != nil && (!hasRow || o.suspects.isUnsettled(topic)) {
+		o.suspects.add(topic, r.Key, count)
 	}
 
 	*count++

@@ -50,9 +50,12 @@ type Options struct {
 	Stable map[string][]scan.Span
 	// Appends has the append topics that a verification compares. Floor, unless it is zero, is a time
 	// before which it needs no record of a stream.
-	Appends  map[string]Expect
-	Floor    time.Time
-	Progress func(line string)
+	Appends map[string]Expect
+	Floor   time.Time
+	// Unsettled are the topics for which the job held results back at its checkpoint. It is set only
+	// with Verifies.
+	Unsettled []string
+	Progress  func(line string)
 }
 
 // Replay is the state of the rounds so far. One goroutine uses it.
@@ -77,6 +80,9 @@ type Replay struct {
 	Offsets int64
 	// Stale has the number of the job's rows that each reloaded table lacks, if they were compared.
 	Stale map[string]int64
+	// Differing has the tables whose rows differ from the job's. It is nil unless the replay verifies.
+	// Any other replay fails at such a table.
+	Differing map[string]repair.TableDoubt
 }
 
 // Open prepares a replay. last, here and in the other functions, is the job's latest checkpoint.
@@ -85,7 +91,7 @@ func Open(ctx context.Context, o Options, last *checkpoint.Manifest) (*Replay, e
 	r := &Replay{opts: o, outputs: &outputs{dryRun: o.DryRun, topics: map[string]*Difference{}}}
 	r.Stale = map[string]int64{}
 	if o.Verifies {
-		r.outputs.absent = newKeySets()
+		r.outputs.suspects, r.Differing = newKeySets(o.Unsettled), map[string]repair.TableDoubt{}
 	}
 	if err := r.open(ctx, last); err != nil {
 		r.Close()
@@ -214,7 +220,10 @@ func (r *Replay) check(ctx context.Context, last *checkpoint.Manifest) error {
 	if err != nil {
 		return err
 	}
-	job := repair.Job{Settings: r.env.Settings, Kafka: r.env.Kafka, Last: last, Catalog: r.opts.Catalog, Stale: r.Stale}
+	job := repair.Job{
+		Settings: r.env.Settings, Kafka: r.env.Kafka, Last: last, Catalog: r.opts.Catalog,
+		Stale: r.Stale, Differing: r.Differing,
+	}
 	outcome, details, err := job.CompareTables(ctx, r.env.Catalog, m)
 	if err != nil {
 		return err

@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/internal/formats/tablerow"
 	"github.com/weirstream/weir/record"
@@ -48,8 +50,8 @@ func AwaitsComparison(r *checkpoint.Repair) bool {
 // CompareTables returns the repair of the checkpoint m, whose files are in catalog. If that awaits
 // the comparison, CompareTables compares the tables of m with those of j.Last, and puts the first
 // one in doubt into Repair.Doubts. details then describes its differences for the user. It quotes
-// keys, and so is not stored. CompareTables uses only j.Settings, j.Kafka, j.Last, j.Catalog and
-// j.Stale.
+// keys, and so is not stored. CompareTables uses only j.Settings, j.Kafka, j.Last, j.Catalog,
+// j.Stale and j.Differing.
 func (j *Job) CompareTables(
 	ctx context.Context, catalog *checkpoint.Catalog, m *checkpoint.Manifest,
 ) (_ *checkpoint.Repair, details string, _ error) {
@@ -75,12 +77,44 @@ func (j *Job) CompareTables(
 		if err != nil {
 			return nil, "", fmt.Errorf("checking the topic of table %s: %w", table, err)
 		}
-		if inDoubt {
+		if inDoubt && j.Differing == nil {
 			r.Doubts.Table, r.Doubts.Rows, r.Doubts.JobRows = table, diff.Rows, diff.JobRows
 			return &r, diff.String(), nil
 		}
+		if inDoubt {
+			keys := diff.Missing + diff.Extra + diff.Outdated + diff.Reread
+			j.Differing[table] = TableDoubt{Keys: keys, Overtaken: keys > 0 && keys <= j.compactedSince(ctx, table)}
+		}
 	}
 	return &r, "", nil
+}
+
+// TableDoubt describes a table whose rows after a replay differ from the job's.
+type TableDoubt struct {
+	// Keys counts the rows that differ.
+	Keys int64
+	// Overtaken is true if records after the job's checkpoint can have replaced those of all these rows,
+	// through compaction.
+	Overtaken bool
+}
+
+// compactedSince returns the number of offsets that the compacted topics of a table have gained since
+// j.Last. It leaves out those that it cannot read.
+func (j *Job) compactedSince(ctx context.Context, table string) (offsets int64) {
+	byTopic := map[string][]record.Position{}
+	for _, p := range positionsOfTable(j.Last.Positions, table) {
+		byTopic[p.Topic] = append(byTopic[p.Topic], p)
+	}
+	for topic, positions := range byTopic {
+		if policy, _ := j.cleanupPolicy(ctx, topic); !strings.Contains(policy, "compact") {
+			continue
+		}
+		ends, _ := j.Kafka.ListOffsets(ctx, partitionsOf(topic, len(positions)), kafka.Latest, kafka.ReadCommitted)
+		for _, p := range positions {
+			offsets += max(ends[kafka.TopicPartition{Topic: topic, Partition: p.Partition}]-p.Offset, 0)
+		}
+	}
+	return offsets
 }
 
 // diffTable compares the rows of a table source in a replay with those in j.Last.

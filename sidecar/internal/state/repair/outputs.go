@@ -34,6 +34,9 @@ type Job struct {
 	// Stale, unless it is nil, gets the number of rows that each reload deletes from the job's table.
 	// CompareTables fills it.
 	Stale map[string]int64
+	// Differing, unless it is nil, gets each table in doubt. CompareTables fills it, and then leaves
+	// Repair.Doubts alone.
+	Differing map[string]TableDoubt
 }
 
 // short returns a digest of text with 12 characters, or "" for an empty text.

@@ -53,6 +53,8 @@ type Risk struct {
 	Text string `json:"text"`
 	// Topic is the output at risk, or empty if the risk concerns the whole job.
 	Topic string `json:"topic,omitempty"`
+	// Input, unless it is empty, is the input topic whose readers alone are at risk.
+	Input string `json:"-"`
 }
 
 // Consent returns the value of --accept for only this risk.

@@ -92,7 +92,7 @@ func (j *Job) historyRisks(ctx context.Context, plan *Rebuild, from *checkpoint.
 			continue
 		}
 		if s.Start != StartOf(s.Start) {
-			risks = append(risks, Risk{Kind: EarlierStart, Text: fmt.Sprintf(
+			risks = append(risks, Risk{Kind: EarlierStart, Input: s.Topic, Text: fmt.Sprintf(
 				"source %s has the start %s, but the replay reads all of topic %s",
 				s.Name, duration.Shorten(s.Start.String()), s.Topic)})
 		}
@@ -101,7 +101,7 @@ func (j *Job) historyRisks(ctx context.Context, plan *Rebuild, from *checkpoint.
 		}
 		if policy, err := j.cleanupPolicy(ctx, s.Topic); policy == "" {
 			text := "topic " + s.Topic + " may be compacted; " + kafka.WhyNoSettings(err)
-			risks = append(risks, Risk{Kind: UnknownHistory, Text: text})
+			risks = append(risks, Risk{Kind: UnknownHistory, Input: s.Topic, Text: text})
 		}
 	}
 	return slices.Compact(risks)

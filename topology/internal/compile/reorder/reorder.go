@@ -48,12 +48,21 @@ func TableStep(o *dag.OperatorNode) string { return o.Name + ".positions" }
 
 // Decide returns the plan for g.
 func Decide(g *dag.Graph) Plan {
-	a := analysis{graph: g, flows: map[string]flow{}}
-	a.plan = Plan{Upserts: map[string]Upsert{}, Shared: map[string]string{}}
 	if g.AcceptsArrival {
-		return a.plan
+		return emptyPlan()
 	}
+	a := analyze(g)
+	for _, w := range a.findWriters() {
+		a.addWriters(w)
+	}
+	return a.plan
+}
 
+func emptyPlan() Plan { return Plan{Upserts: map[string]Upsert{}, Shared: map[string]string{}} }
+
+// analyze follows the records from the sources through the operators.
+func analyze(g *dag.Graph) *analysis {
+	a := &analysis{graph: g, flows: map[string]flow{}, plan: emptyPlan()}
 	for i := range g.Sources {
 		s := &g.Sources[i]
 		a.flows[s.Name] = flow{
@@ -64,10 +73,7 @@ func Decide(g *dag.Graph) Plan {
 	for i := range g.Operators {
 		a.addOperator(&g.Operators[i])
 	}
-	for _, w := range a.findWriters() {
-		a.addWriters(w)
-	}
-	return a.plan
+	return a
 }
 
 // analysis is the state of Decide.
@@ -81,7 +87,8 @@ type analysis struct {
 func (a *analysis) addOperator(o *dag.OperatorNode) {
 	in := a.inputOf(o)
 	overtakes := in.single && o.Keyed && !o.FollowsTime() && !a.reachesVerbInOrder(o)
-	if overtakes && (picks(o) || o.Op == dag.Deduplicate && !in.tombstones && a.mayCorrect(o)) {
+	compares := overtakes && !a.graph.AcceptsArrival
+	if compares && (picks(o) || o.Op == dag.Deduplicate && !in.tombstones && a.mayCorrect(o)) {
 		a.plan.Verbs = append(a.plan.Verbs, o.Name)
 		a.plan.Indexed = dag.Union(a.plan.Indexed, in.scatteredRows)
 	}

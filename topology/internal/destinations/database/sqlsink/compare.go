@@ -75,6 +75,8 @@ type tableComparison struct {
 	encoded []byte
 	// repair is nil unless differences are repaired.
 	repair *tableRepair
+	// only, unless it is nil, selects the Kafka keys whose differences count.
+	only func(key []byte) bool
 	// told is the time of the last line of progress.
 	told time.Time
 }
@@ -94,20 +96,17 @@ func (s *Sink) Compare(
 	if c.due, err = log.Spans(ctx); err != nil {
 		return err
 	}
-	if err := c.awaitWriters(ctx); err != nil {
+	if result.Compared, err = c.awaitWriters(ctx); err != nil {
 		return err
 	}
 	if len(c.table.key) == 0 {
 		return c.compareAppends(ctx)
 	}
-	if err := c.readSnapshot(ctx); err != nil {
-		return err
-	}
-	if err := c.readTopic(ctx); err != nil {
+	if err := c.readBoth(ctx); err != nil {
 		return err
 	}
 
-	if o.Repair && c.doubt() == "" {
+	if o.Repair {
 		c.repair = newTableRepair(c)
 	}
 	if err := c.compareRows(ctx); err != nil {
@@ -117,7 +116,18 @@ func (s *Sink) Compare(
 	if c.repair == nil {
 		return nil
 	}
-	return c.repair.finish(ctx)
+	if err := c.repair.finish(ctx); err != nil {
+		return err
+	}
+	return c.repair.readBack(ctx)
+}
+
+// readBoth adds the actual and the expected rows to c.rows.
+func (c *tableComparison) readBoth(ctx context.Context) error {
+	if err := c.readSnapshot(ctx); err != nil {
+		return err
+	}
+	return c.readTopic(ctx)
 }
 
 // open describes the table, and chooses the columns to compare. Unlike a writer, it creates nothing.
@@ -160,14 +170,16 @@ func (t *table) droppingOtherFields() *table {
 	return &lenient
 }
 
-// doubt returns why a right row can look like a difference, or "". With such a reason, nothing is repaired.
-func (c *tableComparison) doubt() string {
+// doubt returns why a right row can look as if it had the fault f, or "". Such a row is not repaired.
+// want is nil for a foreign row.
+func (c *tableComparison) doubt(f verification.Fault, want *comparedRow) string {
 	switch other := c.snapshot.otherTopic; {
 	case other != "":
 		return "topic " + other + " also writes the table; if no job writes that topic any more, " +
 			"weir retire removes its offsets"
-	case c.hasMovedKeys:
-		// Compaction removes the tombstone in the new partition, and keeps the row in the old one.
+	// Compaction removes the tombstone in the new partition, and keeps the row in the old one. So any
+	// row that the table lacks may be outdated, although its key shows no move.
+	case c.hasMovedKeys && (f == verification.Missing || f == verification.Merged || want != nil && want.is(movedRow)):
 		return "keys have moved between the partitions of the topic, so it may have outdated rows; " +
 			"only a table with a new topic can be compared"
 	}
@@ -177,9 +189,6 @@ func (c *tableComparison) doubt() string {
 // explain adds what limits the meaning of the counts.
 func (c *tableComparison) explain() {
 	r := c.result
-	if reason := c.doubt(); reason != "" {
-		r.Doubt(reason)
-	}
 	if slices.ContainsFunc(c.due, func(s sqltable.Span) bool { return s.From > 0 }) {
 		r.DropForeign()
 		r.Skip("Kafka has deleted the first records of the topic, so the rows that only those have written " +

@@ -66,7 +66,9 @@ func testRepairAfterKeysHaveMoved(t *testing.T, db anyDatabase) {
 	added := open(t, db.URL(), sqltable.Spec{Key: fields(schema.Int, "id")})
 	added.partition, added.ends = 1, []int64{2, 0}
 	added.add("2", "-").add("1", `{"n":10}`).succeeds()
+	added.add("3", `{"n":3}`).succeeds()
 	added.compacted = map[int64]bool{0: true}
+	db.Query("UPDATE t SET n = 0 WHERE id = 3") // no move can explain that
 
 	var result verification.Output
 	o := sqltable.CompareOptions{
@@ -74,8 +76,8 @@ func testRepairAfterKeysHaveMoved(t *testing.T, db anyDatabase) {
 		Dir:   t.TempDir(), Repair: true, Progress: func(string) {},
 	}
 	err := old.sink.Compare(t.Context(), &spreadLog{partitions{drivers: []*driver{old, added}}}, o, &result)
-	if err != nil || result.Missing != 1 || result.Repairable() {
+	if err != nil || result.InDoubt[verification.Missing] != 1 || result.Wrong(verification.Different) != 1 {
 		t.Errorf("got %+v and %v", result, err)
 	}
-	wantRows(t, db, "SELECT * FROM t", "1|10")
+	wantRows(t, db, "SELECT * FROM t ORDER BY id", "1|10", "3|3")
 }

@@ -53,6 +53,8 @@ func runComparisons(t *testing.T, create func(*testing.T) anyDatabase) {
 		"columns":       testRepairSparesColumnsOfOtherPipelines,
 		"moved_keys":    testRepairAfterKeysHaveMoved,
 		"appends":       testAppendedRows,
+		"merged_keys":   testMergedKeys,
+		"read_back":     testRepairReadsItsRowsBack,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, create(t)) })
 	}

@@ -24,6 +24,8 @@ const (
 	changingRow
 	// misfitRow means that the table cannot store the record. The row then has only its key.
 	misfitRow
+	// movedRow means that the key has records in several partitions.
+	movedRow
 )
 
 func flagIf(condition bool, flag byte) byte {
@@ -78,9 +80,9 @@ func (c *tableComparison) addRow(r comparedRow) error {
 	if c.appends != nil {
 		return c.addAppended(&r)
 	}
-	// Only a repair and the example of a misfit need the record itself.
+	// Only a repair and the example of a misfit need the record's value.
 	if !c.options.Repair && !r.is(misfitRow) {
-		r.key, r.value = nil, nil
+		r.value = nil
 	}
 
 	encoded := appendField(appendField(append(c.encoded[:0], r.flags), r.key), r.value)
@@ -152,7 +154,7 @@ func (c *tableComparison) compareRows(ctx context.Context) error {
 		} else if len(actual) < maxRowsOfKey {
 			actual = append(actual, row)
 		} else {
-			c.result.Count(verification.Foreign)
+			c.count(verification.Foreign, nil)
 		}
 		return ctx.Err()
 	})
@@ -171,6 +173,9 @@ const maxRowsOfKey = 100
 func (c *tableComparison) judge(ctx context.Context, actual, expected []comparedRow) error {
 	isChanging := slices.ContainsFunc(expected, func(r comparedRow) bool { return r.is(changingRow) })
 	live := slices.IndexFunc(expected, func(r comparedRow) bool { return !r.is(deletedRow) })
+	if len(expected) > 1 && !isChanging && c.only == nil {
+		c.findMerged(actual, expected)
+	}
 	if len(actual) == 0 && live >= 0 {
 		return c.found(ctx, verification.Missing, nil, &expected[live], isChanging)
 	}
@@ -195,6 +200,48 @@ func (c *tableComparison) judge(ctx context.Context, actual, expected []compared
 		}
 	}
 	return nil
+}
+
+// findMerged counts the keys that have a row in the topic, but share it with another key in the table,
+// as Ann and ann do in a citext column. One key in two notations, such as 7 and {"id":7}, has one row.
+func (c *tableComparison) findMerged(actual, expected []comparedRow) {
+	seen := map[string]bool{}
+	var stored, others []*comparedRow
+	for i := range expected {
+		want := &expected[i]
+		spelling := c.spellingOf(want.key)
+		if want.is(deletedRow|misfitRow) || seen[spelling] {
+			continue
+		}
+		seen[spelling] = true
+		if slices.ContainsFunc(actual, func(have comparedRow) bool { return c.isEqual(&have, want) }) {
+			stored = append(stored, want)
+		} else {
+			others = append(others, want)
+		}
+	}
+
+	keys := slices.Concat(stored, others)
+	for _, want := range keys[min(max(len(actual), 1), len(keys)):] {
+		if c.count(verification.Merged, want) {
+			e := c.example(verification.Merged, nil, want)
+			e.Key = shorten(string(want.key))
+			c.result.Examples = append(c.result.Examples, e)
+		}
+	}
+}
+
+// spellingOf returns the values in a Kafka key, without their notation.
+func (c *tableComparison) spellingOf(key []byte) string {
+	parts := keyParts(c.table, key)
+	if parts == nil {
+		return string(key)
+	}
+	var text []byte
+	for _, part := range parts {
+		text = append(append(text, bytes.Trim(part, `"`)...), 0)
+	}
+	return string(bytes.TrimSuffix(text, []byte{0}))
 }
 
 // noteUnwritten reports a value that the record would clear. The record may be older than the column,
@@ -227,17 +274,28 @@ func (c *tableComparison) differingColumns(have, want *comparedRow) (list []int)
 func (c *tableComparison) found(
 	ctx context.Context, f verification.Fault, have, want *comparedRow, isChanging bool,
 ) error {
+	if c.only != nil && (want == nil || !c.only(want.key)) {
+		return nil
+	}
 	if isChanging {
 		c.result.Changing++
 		return nil
 	}
-	if c.result.Count(f) {
+	if c.count(f, want) {
 		c.result.Examples = append(c.result.Examples, c.example(f, have, want))
 	}
-	if c.repair == nil || want == nil {
+	if c.repair == nil || want == nil || c.doubt(f, want) != "" {
 		return nil
 	}
 	return c.repair.add(ctx, want.key, want.value)
+}
+
+// count adds a row with a fault to the result, and reports whether it should become an example.
+func (c *tableComparison) count(f verification.Fault, want *comparedRow) (isExample bool) {
+	if because := c.doubt(f, want); because != "" {
+		return c.result.CountInDoubt(f, because)
+	}
+	return c.result.Count(f)
 }
 
 // example describes a difference. Of a different row, it shows only the columns that differ.

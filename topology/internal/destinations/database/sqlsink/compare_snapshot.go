@@ -82,24 +82,24 @@ func (c *tableComparison) readCursors(ctx context.Context, conn *conn) error {
 // awaitWriters waits until the table has the records that the topic had at the start. Without that,
 // a table whose delivery is blocked would pass for right. If the time is up first, the comparison
 // goes on, and the result says that it is incomplete.
-func (c *tableComparison) awaitWriters(ctx context.Context) error {
+func (c *tableComparison) awaitWriters(ctx context.Context) (caughtUp bool, _ error) {
 	for began := time.Now(); ; {
 		if err := c.sink.use(ctx, ctx, c.readCursors); err != nil {
-			return err
+			return false, err
 		}
 		lag, err := c.lag(ctx)
 		if err != nil || lag == 0 {
-			return err
+			return err == nil, err
 		}
 		if time.Since(began) >= c.options.Patience {
 			c.result.Skip("the table still lacks %d offsets of its topic after %v; weir status shows why",
 				lag, duration.Format(c.options.Patience))
-			return nil
+			return false, nil
 		}
 
 		c.tell("waiting for the job to deliver %d offsets", lag)
 		if err := sleep.For(ctx, cursorPoll); err != nil {
-			return err
+			return false, err
 		}
 	}
 }

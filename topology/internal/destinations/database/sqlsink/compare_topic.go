@@ -95,12 +95,12 @@ func (c *tableComparison) expectLast(ctx context.Context, records *spill.Sorter)
 	e := newExpecter(c)
 	var sortKey, firstPartition []byte
 	var last comparedRow
-	var hasLater bool
+	var hasLater, hasMoved bool
 	endKey := func() error {
 		if sortKey == nil {
 			return nil
 		}
-		last.flags |= expectedRow | flagIf(hasLater, changingRow)
+		last.flags |= expectedRow | flagIf(hasLater, changingRow) | flagIf(hasMoved, movedRow)
 		return e.add(ctx, last)
 	}
 
@@ -119,7 +119,8 @@ func (c *tableComparison) expectLast(ctx context.Context, records *spill.Sorter)
 			firstPartition = partition
 		}
 		// Records without a key are in any partition, and write no row.
-		c.hasMovedKeys = c.hasMovedKeys || last.key != nil && !bytes.Equal(partition, firstPartition)
+		hasMoved = last.key != nil && !bytes.Equal(partition, firstPartition)
+		c.hasMovedKeys = c.hasMovedKeys || hasMoved
 
 		switch item.Value[0] {
 		case valueRecord:

@@ -28,7 +28,8 @@ const (
 	maxRepairedRows = 1000
 	// maxRetriedBytes limits the refused records that are kept for another try.
 	maxRetriedBytes = 16 << 20
-	// maxNewerRows limits the keys that may change during a repair. Each takes about 20 bytes.
+	// maxNewerRows limits the keys that may change during a repair, and those that it remembers to
+	// read them back. Each takes about 20 bytes.
 	maxNewerRows = 2 << 20
 )
 
@@ -45,7 +46,9 @@ type tableRepair struct {
 	page, refused           []record.Record
 	pageBytes, refusedBytes int
 	// newer has the hashes of the rows with a record between the snapshot and the offsets in read.
-	newer   map[uint64]struct{}
+	newer map[uint64]struct{}
+	// applied has the hashes of the rows that the repair has written or deleted.
+	applied map[uint64]struct{}
 	read    map[int32]int64
 	seed    maphash.Seed
 	scratch batch
@@ -55,7 +58,7 @@ func newTableRepair(c *tableComparison) *tableRepair {
 	c.result.Repair = new(verification.Repair)
 	r := &tableRepair{
 		tableComparison: c, counts: c.result.Repair,
-		newer: map[uint64]struct{}{}, read: map[int32]int64{}, seed: maphash.MakeSeed(),
+		newer: map[uint64]struct{}{}, applied: map[uint64]struct{}{}, read: map[int32]int64{}, seed: maphash.MakeSeed(),
 	}
 	for partition := range int32(len(c.snapshot.cursors)) {
 		r.read[partition] = c.snapshot.cursors[partition].taken
@@ -190,6 +193,9 @@ func (r *tableRepair) commit(ctx context.Context, c *conn, records []record.Reco
 		return c.blame(ctx, r.table, err)
 	}
 
+	for i := range records {
+		r.noteApplied(records[i].Key)
+	}
 	r.counts.Written += written
 	r.counts.Deleted += deleted
 	return nil
