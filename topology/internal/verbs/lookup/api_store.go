@@ -82,6 +82,7 @@ func (s *apiStore) Fetch(ctx context.Context, encoded [][]byte) (answers [][]byt
 		return nil, ctx.Err()
 	}
 
+	// A success does not vouch for the other keys of the fetch, because the API may have broken since.
 	good := slices.IndexFunc(replies, reply.succeeded)
 	if good >= 0 {
 		s.noteSuccess(keys[good])
@@ -90,7 +91,7 @@ func (s *apiStore) Fetch(ctx context.Context, encoded [][]byte) (answers [][]byt
 		outage := r.failure
 		if outage != nil && outage.Kind == service.Failed {
 			r.answer, outage = errorAnswer(fmt.Errorf("%s: %w", s, r.failure)), nil
-			if good < 0 && s.seemsBroken(ctx, encoded[i]) {
+			if s.seemsBroken(ctx, encoded[i]) {
 				outage = brokenAPI(r.failure)
 			}
 		}
