@@ -207,6 +207,7 @@ func (t *Table) apiSink(def *syntax.CreateTable, a *apiOptions) {
 
 	a.passChoice("insert-method", "method", "POST", "PUT", "PATCH", "DELETE")
 	a.passChoice(a.prefix+"writer.request.mode", "mode", "batch", "single")
+	a.pass("sink.requests.max-inflight", "requests")
 	for _, s := range append(a.settings, a.batchSize()...) {
 		t.Sink = append(t.Sink, Setting{s.Pos, append([]string{"deliver"}, s.Path...), s.Value})
 	}

@@ -223,6 +223,45 @@ func TestAnAPIRefusesARow(t *testing.T) {
 	})
 }
 
+func TestASlowAPIGetsSeveralRowsAtOnce(t *testing.T) {
+	for option, limit := range map[string]int{"": 50, ", 'sink.requests.max-inflight' = '10'": 10} {
+		asUser(t, func(u *user) {
+			const rows, latency = 300, 50 * time.Millisecond
+			var mu sync.Mutex
+			var starts []time.Time
+			s := u.serve(func(http.ResponseWriter, *http.Request) {
+				mu.Lock()
+				starts = append(starts, time.Now())
+				mu.Unlock()
+				time.Sleep(latency)
+			})
+			u.sendOrders("", "'url' = '"+s.url+"', 'http.sink.writer.request.mode' = 'single', "+
+				"'key.fields' = 'customer'"+option, "")
+			for n := range rows - 2 { // begin sends two more
+				u.order(fmt.Sprint("c", n), 1)
+			}
+			u.begin()
+			time.Sleep(time.Minute)
+
+			mu.Lock()
+			defer mu.Unlock()
+			if len(starts) != rows {
+				u.t.Fatalf("the API has got %d requests, want %d", len(starts), rows)
+			}
+			took := starts[rows-1].Sub(starts[0])
+			u.t.Log("the requests took", took)
+			if took > rows*latency/3 {
+				u.t.Errorf("the requests took %v", took)
+			}
+			for i := limit; i < rows; i++ {
+				if starts[i].Sub(starts[i-limit]) < latency {
+					u.t.Fatalf("more than %d requests were in flight", limit)
+				}
+			}
+		})
+	}
+}
+
 func TestRepairsCallNoAPIWithoutConsent(t *testing.T) {
 	asUser(t, func(u *user) {
 		rates, hooks := u.askRates(rateOfOne), u.serve(func(http.ResponseWriter, *http.Request) {})

@@ -11,8 +11,8 @@ import (
 )
 
 // With the section api, the records go to an existing HTTP API as plain JSON. This file compiles that
-// section. api_row.go reads a record, api_request.go joins records into a request, and api_writer.go
-// sends it.
+// section. api_row.go reads a record, api_request.go joins records into a request, and
+// api_destination.go sends it. api_batches.go and api_single.go have the writers of the two modes.
 
 // The parts of a request that a record can give. The field for each has the name partPrefix + part.
 const (
@@ -20,6 +20,9 @@ const (
 
 	partPrefix = "__weir_"
 )
+
+// defaultRequests is Flink's default.
+const defaultRequests, maxRequests = 50, 1000
 
 // keyPlaceholder stands for the idempotency key of the request, in the URL.
 const keyPlaceholder = "weir.idempotency_key"
@@ -37,6 +40,8 @@ func apiProperty() verb.Property {
 			verb.Property{Name: "method", Enum: methods, Doc: "`POST` by default."},
 			verb.Property{Name: "mode", Enum: []string{"batch", "single"},
 				Doc: "`batch`, the default, sends a JSON array of values. `single` makes a request for each value."},
+			verb.Property{Name: "requests",
+				Doc: "Most requests of an instance in flight, from 1 to 1000; 50 by default."},
 			verb.Property{Name: "from_row", Form: verb.Strings, Doc: "The parts of its request that a value gives: " +
 				"`url`, `method`, `headers` or `body`. Each is in a field such as `__weir_url`, which is not sent."},
 		),
@@ -47,6 +52,8 @@ func apiProperty() verb.Property {
 type API struct {
 	*httpapi.API
 	isSingle bool
+	// requests is the most that an instance has in flight.
+	requests int
 	// fromRow has the parts that a record may give.
 	fromRow []string
 }
@@ -54,7 +61,13 @@ type API struct {
 // compileAPI compiles the section api of deliver.
 func compileAPI(c *kind.Compiler, deliver verb.Arg, sink *kind.Sink) *API {
 	section := deliver.Get(endpoint.APIKey)
-	a := &API{API: endpoint.ParseAPI(c.Values, section, http.MethodPost), isSingle: section.Get("mode").Text == "single"}
+	a := &API{
+		API:      endpoint.ParseAPI(c.Values, section, http.MethodPost),
+		isSingle: section.Get("mode").Text == "single", requests: defaultRequests,
+	}
+	if requests := section.Get("requests"); requests.Given() {
+		a.requests = int(c.Values.Int(requests, 1, maxRequests))
+	}
 	for _, other := range deliver.Items {
 		if other.Name != endpoint.APIKey && other.Name != "batch" {
 			c.Errorf(other, "is for a service, and cannot stand beside api; use the option of the API")

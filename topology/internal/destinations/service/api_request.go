@@ -18,6 +18,10 @@ import (
 // depends only on the content of the topic, and never on what has been fetched so far: it ends with
 // its Kafka transaction, at a limit, or before a record with another target. For the same reason, a
 // failure never makes a request smaller.
+//
+// A request also ends at a gap in the offsets. The open transaction of another instance hides the rest
+// of a committed one, whose first part is then sent. If a crash aborts the open transaction, only its
+// gap is left to divide the two parts.
 
 // maxRequestBytes limits the body of a request with several records.
 const maxRequestBytes = 4 << 20
@@ -45,7 +49,7 @@ func (d *apiDestination) nextRequest(
 	for i := range b.Records {
 		r := &b.Records[i]
 		next, err := d.API.read(r.Value)
-		if q.count > 0 && (next == nil || !q.takes(next) || startsBetween(b.Starts, q.last, r.Offset)) {
+		if q.count > 0 && (next == nil || !q.takes(next) || !q.continuesAt(r.Offset, b.Starts)) {
 			return q, i, true, nil
 		}
 		if err != nil {
@@ -54,21 +58,21 @@ func (d *apiDestination) nextRequest(
 
 		q.add(r, next)
 		// The key of one record must not stand for others, which a later request may have too.
-		if d.API.isSingle || q.count == d.Batch || q.header[endpoint.IdempotencyHeader] != nil {
+		if q.count == d.Batch || q.header[endpoint.IdempotencyHeader] != nil {
 			return q, i + 1, true, nil
 		}
 	}
 
-	if len(b.Records) == 0 { // only the marker of a transaction moves the position without a record
+	if len(b.Records) == 0 { // the position has passed a gap, if it has moved
 		return q, 0, b.Next.Offset > q.last+1, nil
 	}
 	return q, len(b.Records), !b.Unfinished, nil
 }
 
-// startsBetween reports whether a transaction starts after one offset, and no later than another.
-func startsBetween(starts []int64, after, upTo int64) bool {
-	i, _ := slices.BinarySearch(starts, after+1)
-	return i < len(starts) && starts[i] <= upTo
+// continuesAt reports whether the record at an offset directly follows q in the same transaction.
+func (q *apiRequest) continuesAt(offset int64, starts []int64) bool {
+	_, isStart := slices.BinarySearch(starts, offset)
+	return offset == q.last+1 && !isStart
 }
 
 func (q *apiRequest) takes(next *row) bool {

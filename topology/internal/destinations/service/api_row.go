@@ -24,6 +24,9 @@ import (
 // space has the white space of JSON.
 const space = " \t\r\n"
 
+// sampleKey is as long as an idempotency key.
+const sampleKey = "00000000-0000-0000-0000-000000000000"
+
 var errNoObject = errors.New("the value is not a JSON object")
 
 // row is a record for an API.
@@ -70,7 +73,7 @@ func (a *API) read(value []byte) (*row, error) {
 	if r.values, err = a.valuesOf(fields); err != nil {
 		return nil, err
 	}
-	if _, err := a.urlOf(&r.target, "key"); err != nil {
+	if _, err := a.urlOf(&r.target, sampleKey); err != nil {
 		return nil, err
 	}
 	return r, nil

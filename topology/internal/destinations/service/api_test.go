@@ -90,7 +90,7 @@ func TestABatchIsTheSameAfterACrash(t *testing.T) {
 	to := &Delivery{Batch: 7, API: &API{API: &httpapi.API{
 		URL: address, Endpoint: service.Endpoint{URL: server.URL}, Method: http.MethodPost, ContentType: "text/plain",
 		Success: httpapi.Codes{http.StatusOK: true},
-	}}}
+	}, requests: 1}}
 	d := newAPIDestination(to, destination.Env{Topic: "out"})
 	defer d.Close()
 
