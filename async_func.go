@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/formats/duration"
-	"github.com/weirstream/weir/internal/formats/typedjson"
 	"github.com/weirstream/weir/topology/invoke"
 )
 
@@ -54,7 +53,7 @@ func WithAsyncFunc[E, S, R any](
 	}
 	if fn != nil {
 		withContext := func(c *Context[S, R], e Event[E]) error { return fn(c.event.Context, c, e) }
-		f.New = func() invoke.Func { return untyped(name, typedjson.SQLDecoder[E](), withContext) }
+		f.New = func() invoke.Func { return untyped(name, valueDecoder[E](), withContext) }
 	}
 	return Option{func(p *program) { p.functions = append(p.functions, f) }}
 }

@@ -30,7 +30,8 @@ var RetryKey = invoke.ErrRetryKey //nolint:errname // it has the same name in ev
 
 // WithFunc registers a function that a pipeline file runs with "process: name". E is the type of the
 // input values, S that of a key's state, and R that of the results. All three are converted by
-// encoding/json. A number in an interface value is a json.Number, which keeps its digits.
+// encoding/json. A number in an interface value is a json.Number, which keeps its digits. A script
+// can declare fn with "CREATE FUNCTION name(input TABLE) RETURNS TABLE (...) LANGUAGE GO".
 //
 // Weir calls fn for each record and each timer, in order within a key. Subtasks call it concurrently.
 // State, timers and results count exactly once, and only if fn returns nil. After a panic, or an error
@@ -40,12 +41,7 @@ var RetryKey = invoke.ErrRetryKey //nolint:errname // it has the same name in ev
 //
 // Main exits with status 2 if fn is nil, or if the name is invalid or taken.
 func WithFunc[E, S, R any](name string, fn func(c *Context[S, R], e Event[E]) error) Option {
-	return withFunc(name, typedjson.Decoder[E](), fn)
-}
-
-// withFunc is WithFunc with a decoder for the input values.
-func withFunc[E, S, R any](name string, decode func([]byte, *E) error, fn func(*Context[S, R], Event[E]) error) Option {
-	f := invoke.Function{Name: name}
+	f, decode := invoke.Function{Name: name}, valueDecoder[E]()
 	if fn != nil {
 		f.New = func() invoke.Func { return untyped(name, decode, fn) }
 	}

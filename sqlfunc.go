@@ -1,9 +1,7 @@
 package weir
 
 import (
-	"encoding/json"
 	"errors"
-	"fmt"
 	"reflect"
 
 	"github.com/weirstream/weir/internal/formats/typedjson"
@@ -37,33 +35,30 @@ func WithTableFunc[A, R any](name string, fn func(args A) ([]R, error)) Option {
 		return WithFunc[A, struct{}, R](name, nil)
 	}
 
-	if typedjson.HasTime(reflect.TypeFor[A]()) {
-		return withRows(name, readingTimes(fn))
-	}
 	return withRows(name, fn)
 }
 
-// readingTimes wraps fn so that it decodes its own arguments. A SQL DATE or TIMESTAMP has no UTC
-// offset, and encoding/json requires one for a time.Time. If the arguments do not decode as they
-// are, the wrapper adds the offsets and decodes them again.
-func readingTimes[A, R any](fn func(args A) ([]R, error)) func(json.RawMessage) ([]R, error) {
-	decode := typedjson.SQLDecoder[A]()
-	return func(text json.RawMessage) ([]R, error) {
-		var args, converted A
-		if decode(text, &args) == nil {
-			return fn(args)
+// valueDecoder returns the decoder for the values that a function gets. It also reads the JSON of
+// SQL values. A DATE or a TIMESTAMP has no UTC offset, and encoding/json requires one for a
+// time.Time. So if a value does not decode as it is, the decoder adds the offsets and tries again.
+func valueDecoder[E any]() func([]byte, *E) error {
+	decode, t := typedjson.SQLDecoder[E](), reflect.TypeFor[E]()
+	if !typedjson.HasTime(t) {
+		return decode
+	}
+	return func(text []byte, into *E) error {
+		if decode(text, into) == nil {
+			return nil
 		}
-		if err := decode(typedjson.WithOffsets(text, reflect.TypeFor[A]()), &converted); err != nil {
-			return nil, fmt.Errorf("cannot read the arguments: %w", err)
-		}
-		return fn(converted)
+		*into = *new(E)
+		return decode(typedjson.WithOffsets(text, t), into)
 	}
 }
 
 // withRows registers fn as a function without state. The value of an event holds the arguments, and
 // each returned row becomes a result.
 func withRows[A, R any](name string, fn func(args A) ([]R, error)) Option {
-	return withFunc(name, typedjson.SQLDecoder[A](), func(c *Context[struct{}, R], e Event[A]) error {
+	return WithFunc(name, func(c *Context[struct{}, R], e Event[A]) error {
 		// A SQL call always has arguments. An event without a value arrives only if a YAML pipeline
 		// runs this function with the verb "process".
 		if e.Value == nil {

@@ -40,10 +40,12 @@ func LoadForTest(file string, o TestOptions) (*Local, error) {
 		replaceUnset(d.root, path, value)
 	}
 	// The test replaces the functions in StandIns, so their services need no address either.
-	for _, call := range nodesAt(d.root, "operators.*.apply") {
-		if name := nodesAt(call, "function"); name != nil && slices.Contains(o.StandIns, name[0].Value) {
-			replaceUnset(call, "url", unusedURL)
-			replaceUnset(call, "socket", unusedPath)
+	for _, operator := range nodesAt(d.root, "operators.*") {
+		for verb, path := range map[string]string{"apply": "apply.function", "call": "table_function.name"} {
+			if name := nodesAt(operator, path); name != nil && slices.Contains(o.StandIns, name[0].Value) {
+				replaceUnset(operator, verb+".url", unusedURL)
+				replaceUnset(operator, verb+".socket", unusedPath)
+			}
 		}
 	}
 	return newLocal(d, o.Verbs)

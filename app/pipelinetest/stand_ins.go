@@ -1,12 +1,14 @@
 package pipelinetest
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/internal/report/clip"
 	"github.com/weirstream/weir/topology/invoke"
 	recordstep "github.com/weirstream/weir/topology/step"
@@ -22,9 +24,16 @@ type standIn struct {
 // may have further arguments.
 type cannedAnswer struct {
 	// args has each argument by name, as a text that is the same for equal JSON values; see canonical.
-	args    map[string]string
+	args map[string]string
+	// timer is the name of the timer that the answer is for, or empty for a row. state is the state
+	// that the key must have, in the form of args. It is empty if any will do.
+	timer, state string
+
 	results []invoke.Result
 	err     error
+	// newState and timers are the further effects. The time of a timer is relative to the event.
+	newState []byte
+	timers   []invoke.Timer
 }
 
 // parseStandIns reads the section "functions:" of a test file, which has a stand-in for each name.
@@ -46,19 +55,24 @@ func (s standIn) function() invoke.Function {
 	return invoke.Function{Name: invoke.StandIn(s.name), New: func() invoke.Func { return s.call }}
 }
 
-// parseAnswer reads one answer. Besides the optional "args", it has exactly one of these keys:
-// "returns" for a single result, "rows" for any number of results, or "rejects" for an error message.
+// parseAnswer reads one answer. The optional keys "args", "timer" and "state" tell for which calls it
+// is. It has one of these keys: "returns" for a single result, "rows" for any number of results, or
+// "rejects" for an error message. With "new_state" or "timers", it may have none of them.
 func (p *parser) parseAnswer(n *yaml.Node) (a cannedAnswer) {
-	fields := p.fields(n, "an answer", "args", "returns", "rows", "rejects")
+	fields := p.fields(n, "an answer", "args", "timer", "state", "returns", "rows", "rejects", "new_state", "timers")
 	if args := fields["args"]; args.given() {
 		a.args = map[string]string{}
 		for _, e := range p.entries(args.value, args.name) {
 			a.args[e.name] = canonicalJSON(p.appendJSON(nil, e.value))
 		}
 	}
-	delete(fields, "args")
+	p.parseStateAndTimers(&a, fields)
+	for _, key := range []string{"args", "timer", "state", "new_state", "timers"} {
+		delete(fields, key)
+	}
 
 	switch {
+	case len(fields) == 0 && (a.newState != nil || a.timers != nil):
 	case len(fields) != 1:
 		p.fault(n.Line, "an answer has exactly one of the keys returns, rows and rejects")
 	case fields["returns"].given():
@@ -74,6 +88,37 @@ func (p *parser) parseAnswer(n *yaml.Node) (a cannedAnswer) {
 	return a
 }
 
+// parseStateAndTimers reads the keys of an answer that only a function with state has.
+func (p *parser) parseStateAndTimers(a *cannedAnswer, fields map[string]entry) {
+	if timer := fields["timer"]; timer.given() {
+		a.timer, _ = p.scalar(timer)
+	}
+	if state := fields["state"]; state.given() {
+		a.state = canonicalJSON(p.appendJSON(nil, state.value))
+	}
+	if state := fields["new_state"]; state.given() {
+		a.newState = p.appendJSON(nil, state.value)
+	}
+	if timers := fields["timers"]; timers.given() {
+		for _, e := range p.entries(timers.value, timers.name) {
+			a.timers = append(a.timers, p.parseTimer(e))
+		}
+	}
+}
+
+// parseTimer reads the time after which a timer fires, or null, which cancels it.
+func (p *parser) parseTimer(e entry) invoke.Timer {
+	if isNull(resolve(e.value)) {
+		return invoke.Timer{Name: e.name, Cancel: true}
+	}
+	text, _ := p.scalar(e)
+	after, err := duration.Parse(text)
+	if err != nil {
+		p.fault(e.value.Line, "a timer has a duration such as 90s, or null to cancel it")
+	}
+	return invoke.Timer{Name: e.name, At: after.Milliseconds()}
+}
+
 // requireCalls reports each stand-in for a function that the pipeline never calls.
 func (p *parser) requireCalls(functions entry) {
 	if !functions.given() {
@@ -82,7 +127,7 @@ func (p *parser) requireCalls(functions entry) {
 
 	var called []string
 	for _, o := range p.pipeline.spec.Operators {
-		name := o.Arg("apply").Get("function").Text
+		name := cmp.Or(o.Arg("apply").Get("function").Text, o.Arg("table_function").Get("name").Text, o.Arg("process").Text)
 		if name != "" && !slices.Contains(called, name) {
 			called = append(called, name)
 		}
@@ -104,14 +149,35 @@ func (s standIn) call(e *invoke.Event, effects *invoke.Effects) error {
 		}
 	}
 
+	state := "null"
+	if e.State != nil {
+		state = canonicalJSON(e.State)
+	}
+
 	for _, a := range s.answers {
-		if a.appliesTo(given) {
-			effects.Results = a.results
+		if a.timer == e.Timer && (a.state == "" || a.state == state) && a.appliesTo(given) {
+			effects.Results, effects.State = append(effects.Results, a.results...), a.newState
+			for _, t := range a.timers {
+				t.At += e.Now
+				effects.Timers = append(effects.Timers, t)
+			}
 			return a.err
 		}
 	}
-	return recordstep.Stop(fmt.Errorf("functions.%s in the test file has no answer for the args %s; add one",
-		s.name, clip.Middle(string(e.Value), 300)))
+	return recordstep.Stop(fmt.Errorf("functions.%s in the test file has no answer for %s; add one",
+		s.name, describeCall(e)))
+}
+
+// describeCall returns the parts of an event by which an answer is chosen.
+func describeCall(e *invoke.Event) string {
+	text := "the args " + clip.Middle(string(e.Value), 300)
+	if e.Timer != "" {
+		text = "the timer " + e.Timer
+	}
+	if e.State != nil {
+		text += " with the state " + clip.Middle(string(e.State), 300)
+	}
+	return text
 }
 
 func (a cannedAnswer) appliesTo(given map[string]string) bool {

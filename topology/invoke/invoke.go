@@ -47,7 +47,7 @@ type Function struct {
 }
 
 // StandIn returns the name under which a test registers its replacement for a function. An operator
-// with the verb apply calls that replacement instead of the function that the pipeline names.
+// calls that replacement instead of the function that the pipeline names.
 func StandIn(function string) string { return "weir-test-" + function }
 
 // Func handles one event, and fills in effects, which is empty at the start of each call. Weir

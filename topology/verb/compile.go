@@ -155,6 +155,8 @@ type Compiled struct {
 
 	// Time tells how an operator with state uses event time.
 	Time TimeUse
+	// IgnoresEventTime makes Weir treat the input as one without event time, and so the results too.
+	IgnoresEventTime bool
 	// Retimes is set if the operator gives records another event time. It must implement [Timed].
 	Retimes *Retiming
 	// Arrival declares that the operator processes an input with event time as it arrives, so that its

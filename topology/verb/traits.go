@@ -39,8 +39,9 @@ type Traits struct {
 	// row is not evaluated again. The verb's expressions may therefore read the timestamp of a
 	// change.
 	StoresResults bool
-	// FunctionErrors is for the built-in verb apply. The operator's on_error covers only the errors of
-	// its function. Its other errors, and those downstream, keep the policy of its input.
+	// FunctionErrors is for the built-in verbs that run the functions of a script. The operator's
+	// on_error covers only the errors of its function. Its other errors, and those downstream, keep
+	// the policy of its input.
 	FunctionErrors bool
 	// Ranked is for the built-in verb top.
 	Ranked Ranked

@@ -78,6 +78,7 @@ func (c *compilation) verb(path string, o written.OperatorSpec, node *dag.Operat
 		return false
 	}
 	node.Compiled = v.definition.Compile(compiler)
+	node.In.Timed = node.In.Timed && !node.Compiled.IgnoresEventTime
 	merges := v.checkMerge(o)
 	// A verb with state needs the option key, with three exceptions. A merge and a broadcast join
 	// compute their own keys. A verb that handles each row of a table alone keeps the row's key.

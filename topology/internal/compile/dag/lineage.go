@@ -207,8 +207,8 @@ func (g *Graph) Merged(streams []string) *Lineage {
 	return a
 }
 
-// StreamPolicy returns the on_error that o sets for its records from here on, or nil. The verb
-// apply (FunctionErrors) sets none, because its on_error covers only its own function.
+// StreamPolicy returns the on_error that o sets for its records from here on, or nil. An operator
+// with FunctionErrors sets none, because its on_error covers only its own function.
 func StreamPolicy(o *OperatorNode) *ErrorPolicy {
 	if o.Compiled.Traits.FunctionErrors {
 		return nil

@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/ordering"
 	"github.com/weirstream/weir/topology/internal/verbs/call"
 	"github.com/weirstream/weir/topology/internal/verbs/deduplicate"
+	"github.com/weirstream/weir/topology/internal/verbs/delay"
 	"github.com/weirstream/weir/topology/internal/verbs/filter"
 	"github.com/weirstream/weir/topology/internal/verbs/flatmap"
 	"github.com/weirstream/weir/topology/internal/verbs/join"
@@ -68,8 +69,9 @@ func registrations(functions []invoke.Function) []registration {
 		{sessions.Verb(), Extension},
 		{windowrows.Verb(), Extension},
 		{retime.Verb(), Extension},
+		{delay.Verb(), Extension},
 		{process.Verb(functions, &aggregation), Extension},
-		{call.Verb(&aggregation), Extension},
+		{call.Verb(functions, &aggregation), Extension},
 		{call.ApplyVerb(functions), Extension},
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/weirstream/weir/internal/contracts/viewdef"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/verbs/delay"
 )
 
 // A client that has written an input record may want to read a view that reflects it. For a running
@@ -48,9 +49,9 @@ func inputsOf(g *dag.Graph, streams []string) (inputs []viewdef.Input) {
 }
 
 // delayIn tells why the effect of a record on o may still be missing after a checkpoint has passed
-// the record, or returns "". There are two causes. One is the watermark. The other is a keyed verb
-// that retries or runs asynchronously, such as process or call, whose user code can set timers. The
-// built-in verb apply, which has the trait FunctionErrors, is asynchronous too, but its function
+// the record, or returns "". There are two causes. One is the watermark. The other is a timer: that
+// of the verb delay, or of the user's code in a keyed verb that retries or runs asynchronously, such
+// as process or call. The verb apply is asynchronous too, and keyed over a table, but its function
 // gets only arguments and cannot set timers.
 func delayIn(g *dag.Graph, o *dag.OperatorNode) string {
 	name := o.Name
@@ -63,11 +64,12 @@ func delayIn(g *dag.Graph, o *dag.OperatorNode) string {
 	// (ImmediateRows). A verb whose results the watermark triggers, such as a window, waits
 	// (Closes). So does a verb whose results follow the order of event time (FollowsTime).
 	sortsRows := o.Rows != nil && o.Out.Timed && !o.Pace.ImmediateRows
-	callsCode := (o.Compiled.Retries || o.Compiled.Async) && !o.Compiled.Traits.FunctionErrors
+	appliesToTable := o.Compiled.Traits.FunctionErrors && o.In.Table
+	callsCode := (o.Compiled.Retries || o.Compiled.Async) && !appliesToTable
 	switch {
 	case o.Closes(), o.FollowsTime(), sortsRows:
 		return "the results of " + name + " wait for the watermark"
-	case o.Keyed && callsCode:
+	case o.Keyed && callsCode, o.Verb == delay.Name:
 		return "the results of " + name + " may wait for a timer"
 	}
 	return ""

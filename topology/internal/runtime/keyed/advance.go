@@ -125,7 +125,9 @@ func (o *Operator) limit(w record.Watermark) int64 {
 // fires until there is one.
 func (o *Operator) ring(b *record.Batch, w record.Watermark, p *verb.Progress) (err error) {
 	if !o.ctx.Timed || w.Time >= record.MinTime {
+		o.ringing = true
 		p.More, err = o.fireAll(b, o.alarms, o.ctx.Now().UnixMilli()+1, &p.Fired, w)
+		o.ringing = false
 		if next := o.alarms.Next(); next != record.EndOfTime && (p.Alarm.IsZero() || next < p.Alarm.UnixMilli()) {
 			p.Alarm = time.UnixMilli(next)
 		}
@@ -231,6 +233,11 @@ func (o *Operator) handle(stored []byte, it *queue.Item) (err error) {
 		return err
 	}
 	o.stored.Key, o.stored.Group = c.Key, c.Group
+	if o.ringing { // see delayed.go
+		c.cause, c.order = &o.stored, nil
+		o.opts.Release(c, &o.stored)
+		return nil
+	}
 	// An Ordered operator normally queues records by origin. wasSorted is true if this record was
 	// queued by arrival instead, because it is carried, or was queued before an edit made the
 	// operator Ordered.

@@ -44,6 +44,8 @@ type Options struct {
 	Estimates bool
 	// Alarms enables Call.SetAlarm. The state then needs AlarmTable.
 	Alarms bool
+	// Release gets each record that has waited after Call.Delay. Call.Time is then the wall clock.
+	Release func(c *Call, r *record.Record)
 	// NewValues declares that no result is a copy of an input record. Internal headers, which one
 	// step adds for a later one (record.InternalPrefix), then cannot reach a result, so the
 	// operator drops them from the records that it queues.
@@ -100,6 +102,8 @@ type Operator struct {
 	flusher Flusher
 	// alarms is nil without Options.Alarms.
 	queue, alarms *queue.Queue
+	// ringing is true while the items of alarms are handled.
+	ringing bool
 	// due takes the due items from either queue, and lets the handler prefetch their state.
 	due lookahead
 	// watermark is the last one that Advance has received.

@@ -142,7 +142,7 @@ func CountWaiting(e verb.Entry) (records int64, _ error) {
 
 // VisitWaiting visits the key of each buffered record in a stored entry of an operator.
 func VisitWaiting(e verb.Entry, visit func(key []byte) error) error {
-	if e.Table != queueTable {
+	if e.Table != queueTable && e.Table != alarmTable {
 		return nil
 	}
 	items, err := queue.Items(e)

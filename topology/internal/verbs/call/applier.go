@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/eval/edit"
+	"github.com/weirstream/weir/topology/internal/runtime/managed"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/invoke"
 	"github.com/weirstream/weir/topology/row"
@@ -168,7 +169,7 @@ func (o *applier) apply(e *entry, outcome *service.Outcome) error {
 	}
 	// Only the checks of convert matter here: the results must keep to the limits on their number and
 	// size, and must name no branch.
-	if err := convert(&o.effects, outcome, nil); err != nil {
+	if err := convert(&o.effects, outcome, managed.Outputs{}); err != nil {
 		return err
 	}
 

@@ -27,17 +27,15 @@ import (
 // asyncBatch stands in for the option batch, which here only sizes the backlogs.
 const asyncBatch = 8
 
-// CompileAsyncFunction adds the operator that calls f to a result of managed.Compile.
-func CompileAsyncFunction(
-	c *verb.Compiler, f *invoke.Function, compiled verb.Compiled, state *managed.State,
-) verb.Compiled {
-	s := &settings{operator: c.Name, local: f}
+// CompileAsyncFunction adds the operator that calls code to f.Compiled.
+func CompileAsyncFunction(c *verb.Compiler, code *invoke.Function, f *Function) verb.Compiled {
+	s := &settings{operator: c.Name, local: code}
 	s.limitAsyncFunction()
-	state.Async = true
+	f.State.Async = true
 	if !c.HasKey {
 		s.stateError = managed.ErrNeedsKey
 	}
-	return s.complete(c, compiled, state)
+	return s.complete(c, f)
 }
 
 func (s *settings) callsAsyncFunction() bool { return s.local != nil && s.local.Concurrency > 0 }

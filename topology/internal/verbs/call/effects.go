@@ -16,7 +16,7 @@ import (
 // convert sets effects to those of an outcome, and checks the results of each event. The results of
 // one event are adjacent, and have its index in Of. branches describes the outputs that a result
 // may name. If the results of an event fail its check, convert returns an outcomeError.
-func convert(effects *invoke.Effects, o *service.Outcome, branches managed.Branches) error {
+func convert(effects *invoke.Effects, o *service.Outcome, branches managed.Outputs) error {
 	*effects = invoke.Effects{State: o.State, Results: effects.Results[:0], Timers: effects.Timers[:0]}
 	for _, t := range o.Timers {
 		effects.Timers = append(effects.Timers, invoke.Timer(t))

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/internal/remote/service"
+	"github.com/weirstream/weir/topology/internal/runtime/managed"
 	"github.com/weirstream/weir/topology/invoke"
 )
 
@@ -16,7 +17,7 @@ func TestTheLimitOfResultsAppliesToEachEvent(t *testing.T) {
 			outcome.Results = append(outcome.Results, slices.Repeat([]service.Result{{Of: event}}, n)...)
 		}
 
-		if err := convert(new(invoke.Effects), &outcome, nil); (err != nil) != (slices.Max(counts) > most) {
+		if err := convert(new(invoke.Effects), &outcome, managed.Outputs{}); (err != nil) != (slices.Max(counts) > most) {
 			t.Errorf("events with %v results: %v", counts, err)
 		}
 	}

@@ -39,15 +39,14 @@ type stateful struct {
 
 // newStateful returns the operator of one subtask. While Full reports true, the keyed operator
 // inside it passes on no further records or timers.
-func newStateful(ctx *verb.Context, s *settings, state *managed.State) (_ verb.Async, err error) {
-	o := new(stateful)
-	if o.store, err = managed.Open(ctx, state); err != nil {
+func newStateful(ctx *verb.Context, s *settings, f *Function) (_ verb.Async, err error) {
+	o, options := new(stateful), f.Prepare(ctx)
+	if o.store, err = managed.Open(ctx, f.State); err != nil {
 		return nil, err
 	}
 	if o.held, err = retry.Open(ctx, s.retry); err != nil {
 		return nil, err
 	}
-	options := state.Options()
 	options.Paused = func() bool { return o.Full() }
 	if o.keyed, err = keyed.New(ctx, options, o); err != nil {
 		return nil, err

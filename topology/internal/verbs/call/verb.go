@@ -20,16 +20,17 @@ const (
 )
 
 // Verb returns the definition. The verb shares the options ttl and ttl_time with aggregate.
-func Verb(aggregate *verb.Verb) verb.Verb {
+// Among functions may be the replacements of a test for its services.
+func Verb(functions []invoke.Function, aggregate *verb.Verb) verb.Verb {
 	return verb.Verb{
 		Property: verb.Property{
 			Name: "call", Form: verb.Section, Keys: serviceKeys(), Changeable: true,
 			Doc: "Sends the records to a service over HTTP and emits its results. " +
 				"With key, the service has state and timers, and ttl and ttl_time apply to that state.",
 		},
-		Options:  managed.Options(aggregate),
-		Roles:    verb.Roles{"call": verb.RoleNone},
-		Compile:  compile,
+		Options:  Options(aggregate),
+		Roles:    verb.Roles{"call": verb.RoleNone, ReturnsKey: verb.RoleNone},
+		Compile:  func(c *verb.Compiler) verb.Compiled { return compile(c, functions) },
 		NewState: func() verb.State { return new(managed.State) },
 	}
 }
@@ -56,7 +57,7 @@ type settings struct {
 	// input describes the records that become events, and branches the outputs that a result may
 	// name.
 	input    managed.Input
-	branches managed.Branches
+	branches managed.Outputs
 	// local is nil unless a Go function takes the place of the service.
 	local *invoke.Function
 	// stateError stops the job if that function sets state or a timer. It is nil if the function may.
@@ -78,23 +79,28 @@ func newSettings(c *verb.Compiler, section verb.Arg, e service.Endpoint) *settin
 }
 
 // compile compiles the verb call. The operator has state and timers only if it has a key.
-func compile(c *verb.Compiler) verb.Compiled {
+func compile(c *verb.Compiler, functions []invoke.Function) verb.Compiled {
 	section := c.Args.Get("call")
-	compiled, state := managed.Compile(c, "call")
+	f := CompileFunction(c, "call")
 	s := newSettings(c, section, endpoint.Parse(c, section))
 	// The description (Does) leaves out the section call. Each instance may reach the service at its
 	// own address, and such instances must still count as running the same pipeline.
 	options := slices.DeleteFunc(slices.Clone(c.Args.Items), func(a verb.Arg) bool { return a.Name == "call" })
-	compiled.Does = args.Describe("call the service", verb.Arg{Items: options})
-	return s.complete(c, compiled, state)
+	f.Compiled.Does = args.Describe("call the service", verb.Arg{Items: options})
+	if standIn, found := StandInFor(f.name, functions); found {
+		standIn.Concurrency, standIn.Timeout = 1, service.DefaultTimeout
+		return CompileAsyncFunction(c, &standIn, f)
+	}
+	return s.complete(c, f)
 }
 
-// complete adds the operator to a result of managed.Compile.
-func (s *settings) complete(c *verb.Compiler, compiled verb.Compiled, state *managed.State) verb.Compiled {
-	s.input, s.branches, s.retry = managed.InputOf(c), compiled.Branches, retry.ParsePolicy(c)
+// complete adds the operator to f.Compiled.
+func (s *settings) complete(c *verb.Compiler, f *Function) verb.Compiled {
+	s.input, s.branches, s.retry = f.Input, f.Outputs, retry.ParsePolicy(c)
+	compiled := f.Compiled
 	compiled.Async, compiled.Probe = true, s.probe
 	if c.HasKey {
-		compiled.New = func(ctx *verb.Context) (verb.Operator, error) { return newStateful(ctx, s, state) }
+		compiled.New = func(ctx *verb.Context) (verb.Operator, error) { return newStateful(ctx, s, f) }
 	} else {
 		compiled.New = func(ctx *verb.Context) (verb.Operator, error) { return newStateless(ctx, s) }
 	}

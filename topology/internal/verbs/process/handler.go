@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/managed"
 	"github.com/weirstream/weir/topology/internal/runtime/retry"
+	"github.com/weirstream/weir/topology/internal/verbs/call"
 	"github.com/weirstream/weir/topology/invoke"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
@@ -31,16 +32,15 @@ type handler struct {
 }
 
 // newKeyed returns the operator with key. policy may be nil.
-func newKeyed(v invoker, state *managed.State, policy *retry.Policy) (_ verb.Operator, err error) {
-	h := &handler{invoker: v}
-	if h.store, err = managed.Open(v.ctx, state); err != nil {
+func newKeyed(v invoker, f *call.Function, policy *retry.Policy) (_ verb.Operator, err error) {
+	h, options := &handler{invoker: v}, f.Prepare(v.ctx)
+	if h.store, err = managed.Open(v.ctx, f.State); err != nil {
 		return nil, err
 	}
 	if h.held, err = retry.Open(v.ctx, policy); err != nil {
 		return nil, err
 	}
 
-	options := state.Options()
 	options.Paused = h.paused
 	o, err := keyed.New(v.ctx, options, h)
 	if err != nil {

@@ -33,15 +33,21 @@ func Verb(functions []invoke.Function, aggregate *verb.Verb) verb.Verb {
 			Doc: "Name of a Go function that the program has registered with weir.WithFunc or weir.WithAsyncFunc. " +
 				"With key, the function has state and timers, and ttl and ttl_time apply to its state.",
 		},
-		Options:  managed.Options(aggregate),
+		Options:  call.Options(aggregate),
+		Roles:    verb.Roles{call.ReturnsKey: verb.RoleNone},
 		Compile:  func(c *verb.Compiler) verb.Compiled { return compile(c, find(c, functions)) },
 		NewState: func() verb.State { return new(managed.State) },
 	}
 }
 
-// find returns the function that the operator names. It reports an error if there is none.
+// find returns the function that the operator names, or the replacement of a test for it. It reports
+// an error if there is none.
 func find(c *verb.Compiler, functions []invoke.Function) invoke.Function {
 	name := c.Args.Get("process")
+	if standIn, found := call.StandInFor(name.Text, functions); found {
+		return standIn
+	}
+
 	var names []string
 	for _, f := range functions {
 		names = append(names, f.Name)
@@ -61,28 +67,28 @@ func find(c *verb.Compiler, functions []invoke.Function) invoke.Function {
 // compile returns an operator with state and timers if the pipeline gives it a key, and otherwise a
 // stateless one.
 func compile(c *verb.Compiler, f invoke.Function) verb.Compiled {
-	in, branches := managed.InputOf(c), c.Args.Get("branches").Items
-	compiled, state := managed.Compile(c, "process "+f.Name)
-	compiled.Traits = verb.Traits{RejectsCleanly: true, Nondeterminism: &verb.Nondeterminism{
+	shared := call.CompileFunction(c, "process "+f.Name)
+	shared.Compiled.Traits.RejectsCleanly = true
+	shared.Compiled.Traits.Nondeterminism = &verb.Nondeterminism{
 		Kind: "function", Cause: c.Args.Get("process"),
 		Text: "Weir cannot tell whether the function is deterministic. It should depend only on its event and its state.",
-	}}
+	}
 	if f.Concurrency > 0 {
-		return call.CompileAsyncFunction(c, &f, compiled, state)
+		return call.CompileAsyncFunction(c, &f, shared)
 	}
 
-	hasKey, policy := c.HasKey, retry.ParsePolicy(c)
+	compiled, hasKey, policy := shared.Compiled, c.HasKey, retry.ParsePolicy(c)
 	compiled.Retries = true
 	compiled.New = func(ctx *verb.Context) (verb.Operator, error) {
-		events, err := managed.NewEvents(ctx, in)
+		events, err := managed.NewEvents(ctx, shared.Input)
 		if err != nil {
 			return nil, err
 		}
-		v := invoker{ctx: ctx, function: guarded(ctx, f), events: events, branches: branches}
+		v := invoker{ctx: ctx, function: guarded(ctx, f), events: events, branches: shared.Outputs}
 		if !hasKey {
 			return &stateless{invoker: v, validator: ctx.Validator()}, nil
 		}
-		return newKeyed(v, state, policy)
+		return newKeyed(v, shared, policy)
 	}
 	return compiled
 }
@@ -106,7 +112,7 @@ type invoker struct {
 	ctx      *verb.Context
 	function invoke.Func
 	events   *managed.Events
-	branches managed.Branches
+	branches managed.Outputs
 	event    invoke.Event
 	effects  invoke.Effects
 	// held has the keys whose events wait for a retry. It is nil unless the operator has the option

@@ -5,7 +5,6 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/internal/report/scriptnames"
-	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
@@ -45,12 +44,12 @@ func refuseMovedReader(t *decision.Transition, specs []verb.TableSpec, walk Walk
 // hasWaiting reports whether a stored entry stands for a waiting record. An entry of a whole key
 // group, such as a clock, does not.
 func hasWaiting(a *action.RefuseWaiting, specs []verb.TableSpec, e verb.Entry) (waits bool, err error) {
-	if e.Table != keyed.QueueTable().Name {
-		spec := tables.Find(specs, e.Table)
-		return a.InState && (spec == nil || spec.Keys != verb.GroupKey), nil
+	records, err := keyed.CountWaiting(e)
+	if err != nil || records > 0 || e.Table == keyed.QueueTable().Name {
+		return records > 0, err
 	}
-	err = keyed.Pending(e, func(_ int64, r *record.Record) { waits = waits || r != nil })
-	return waits, err
+	spec := tables.Find(specs, e.Table)
+	return a.InState && (spec == nil || spec.Keys != verb.GroupKey), nil
 }
 
 // RefuseUsualWaiting returns the error with which a restore fails if records wait in the step of t,
