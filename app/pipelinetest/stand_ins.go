@@ -127,7 +127,8 @@ func (p *parser) requireCalls(functions entry) {
 
 	var called []string
 	for _, o := range p.pipeline.spec.Operators {
-		name := cmp.Or(o.Arg("apply").Get("function").Text, o.Arg("table_function").Get("name").Text, o.Arg("process").Text)
+		name := cmp.Or(o.Arg("apply").Get("function").Text, o.Arg("table_function").Get("name").Text,
+			o.Arg("process").Text)
 		if name != "" && !slices.Contains(called, name) {
 			called = append(called, name)
 		}

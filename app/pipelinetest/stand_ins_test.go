@@ -21,9 +21,9 @@ tests:
     steps:
       - send: {t: [{value: {id: a}}, {value: {id: b}}, {value: {id: a}}, {value: {id: b, text: cancel}}]}
       - advance: 1s
-      - expect: {o: [{key: '["a"]', value: {id: a, text: again}}]}
+      - expect: {o: [{value: {id: a, text: again}}]}
       - advance: 1s
-      - expect: {o: [{key: '["a"]', value: {id: a, text: fired}}]}
+      - expect: {o: [{value: {id: a, text: fired}}]}
 `)
 		must(t, os.WriteFile("job.sql", []byte(`SET 'pipeline.name' = 'held';
 CREATE FUNCTION hold(input TABLE) RETURNS TABLE (text STRING) `+provider+`;

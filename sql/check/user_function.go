@@ -5,15 +5,17 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/sql/check/calls"
 	"github.com/weirstream/weir/sql/connector"
 	"github.com/weirstream/weir/sql/syntax"
 )
 
-// These are the options of CREATE FUNCTION. functionOptions apply to every function, and
-// serviceOptions only to one that calls a service over HTTP. An entry with a final dot is a prefix,
-// as for 'headers.Authorization'.
+// These are the options of CREATE FUNCTION. functionOptions apply to every function,
+// serviceOptions only to one that calls a service over HTTP, and stateOptions only to one with a
+// TABLE parameter. An entry with a final dot is a prefix, as for 'headers.Authorization'.
 var (
 	functionOptions = []string{"batch", "lanes", "on_error", "dead_letter"}
+	stateOptions    = []string{"ttl", "retry.after", "retry.max_waiting"}
 	serviceOptions  = []string{
 		"url", "socket", "timeout", "headers.", "header_files.", "tls.ca", "tls.cert", "tls.key", "tls.server_name",
 	}
@@ -37,15 +39,11 @@ func (s *Script) declareFunction(f *syntax.Function, report *syntax.Report) {
 	}
 
 	for _, o := range f.Options {
-		names := func(known string) bool {
-			return o.Key == known || strings.HasSuffix(known, ".") && strings.HasPrefix(o.Key, known)
-		}
-		switch {
-		case slices.Contains(functionOptions, o.Key):
-		case !slices.ContainsFunc(serviceOptions, names):
-			report.Errorf(o.Pos, "%s", connector.UnknownKey(o.Key, slices.Concat(functionOptions, serviceOptions)))
-		case f.InGo:
-			report.Errorf(o.Pos, "this option is for a service; remove it, or remove LANGUAGE GO")
+		checkFunctionOption(f, o, report)
+	}
+	for _, p := range f.Params {
+		if f.TakesTables() && calls.IsCommonParam(p.Name) {
+			report.Errorf(name.Pos, "every function with a TABLE parameter has the parameter %s; remove it", p.Name)
 		}
 	}
 
@@ -53,4 +51,28 @@ func (s *Script) declareFunction(f *syntax.Function, report *syntax.Report) {
 		s.Functions = map[string]*syntax.Function{}
 	}
 	s.Functions[name.Text] = f
+}
+
+func checkFunctionOption(f *syntax.Function, o syntax.Option, report *syntax.Report) {
+	names := func(known string) bool {
+		return o.Key == known || strings.HasSuffix(known, ".") && strings.HasPrefix(o.Key, known)
+	}
+	// A Go function with state is called for one event at a time.
+	limitsService := f.TakesTables() && (o.Key == "batch" || o.Key == "lanes")
+
+	switch {
+	case slices.Contains(stateOptions, o.Key):
+		if !f.TakesTables() {
+			report.Errorf(o.Pos, "this option is for a function with a TABLE parameter, which has state; remove it")
+		}
+	case slices.Contains(functionOptions, o.Key) && !limitsService:
+	case !slices.ContainsFunc(serviceOptions, names) && !limitsService:
+		known := slices.Concat(functionOptions, serviceOptions)
+		if f.TakesTables() {
+			known = append(known, stateOptions...)
+		}
+		report.Errorf(o.Pos, "%s", connector.UnknownKey(o.Key, known))
+	case f.InGo:
+		report.Errorf(o.Pos, "this option is for a service; remove it, or remove LANGUAGE GO")
+	}
 }

@@ -170,8 +170,20 @@ func isPartitionedBy(r *relation.Relation, parts []*expr.Expr) bool {
 		return containsAll(parts, r.Rank.Key.Args...)
 	case r.Over != nil:
 		return containsAll(parts, r.Over.Key.Args...)
+	case r.HasTimers():
+		return hasCallKey(parts, r)
 	}
 	return false
+}
+
+// hasCallKey reports whether parts has the whole key of a Process or a Delay. The results of a Process
+// begin with that key, and a Delay passes its fields on.
+func hasCallKey(parts []*expr.Expr, r *relation.Relation) bool {
+	key := r.Call.Keys()[0].Args
+	if r.Call.Delay != nil {
+		return containsAll(parts, key...)
+	}
+	return !slices.ContainsFunc(r.Columns[:len(key)], func(c relation.Column) bool { return !containsAll(parts, c.Read) })
 }
 
 // hasGroupKey reports whether parts has the whole key of g. A window over a table has its bounds in
@@ -290,7 +302,7 @@ func (l *lowering) addKafkaTime(all []*relation.Relation) {
 	var uses []*arrivalUse
 	var lookedUp []*relation.Relation
 	for _, r := range all {
-		uses = append(uses, arrivalUseOf(r))
+		uses = append(append(uses, arrivalUseOf(r)), arrivalUsesOfCall(r)...)
 		if r.Join != nil && r.Join.Kind == relation.Latest {
 			lookedUp = upstream(lookedUp, r.Join.Right.Input)
 		}
@@ -328,6 +340,9 @@ func (l *lowering) passTimeOn(all []*relation.Relation) {
 // inheritsTime reports whether r has inputs and all of them have event time. For a lookup, only the
 // stream counts. It is for a script with 'weir.order' = 'time'.
 func (l *lowering) inheritsTime(r *relation.Relation) bool {
+	if r.HasTimers() && !r.Timed { // results by the wall clock have no event time
+		return false
+	}
 	inputs := r.Inputs()
 	if r.Join != nil && r.Join.Kind == relation.Latest {
 		inputs = inputs[:1]

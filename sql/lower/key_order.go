@@ -30,6 +30,7 @@ func lookupsToOrder(o Options) (lookups []*relation.Relation) {
 		if u := arrivalUseOf(r); u != nil {
 			uses = append(uses, u)
 		}
+		uses = append(uses, arrivalUsesOfCall(r)...)
 	}
 	for _, out := range o.Outputs {
 		if u := keyedUseOf(out); u != nil {

@@ -48,6 +48,10 @@ func (p *Pipeline) itemWithoutLines(name string) scriptnames.Item {
 		item.Key = keyColumns(key, r)
 		item.OneKey = key.Calls("ROW") && len(key.Args) == 0
 	}
+	if r.Call != nil && r.Call.Process != nil { // the operator keeps the key that its input has set
+		item.Key = keyColumns(r.Call.Keys()[0], r)
+		item.OneKey = item.Key == nil
+	}
 	// A ranking that keeps one row for each partition has its PARTITION BY as the key of a row. One
 	// of the kind Rekey has the key of its sink there.
 	if k := r.Rank; k != nil && k.Several() {
@@ -71,6 +75,8 @@ func clauseOf(r *relation.Relation) string {
 		return "ranking"
 	case r.Over != nil:
 		return "OVER"
+	case r.Call != nil && r.Call.Process != nil:
+		return "function " + r.Call.Function
 	case r.Call != nil:
 		return r.Call.Function
 	case r.Recognize != nil:

@@ -54,6 +54,8 @@ func (s summarizer) of(r *relation.Relation) scriptnames.Summary {
 		if !r.Over.OnArrival {
 			about.Writes = writesInTime
 		}
+	case r.HasTimers():
+		s.ofTimers(&about, r)
 	case r.Recognize != nil:
 		about.Stores = "the partial matches" + forEach(keyColumns(r.Recognize.Key, r))
 		about.Lifetime = "a partial match may last " + s.matchWithin(r)

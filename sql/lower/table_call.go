@@ -4,5 +4,8 @@ import "github.com/weirstream/weir/sql/relation"
 
 // tableCall writes the call of a function whose arguments are tables.
 func (l *lowering) tableCall(r *relation.Relation) stream {
-	return l.relation(r.Call.Inputs[0])
+	if r.Call.Delay != nil {
+		return l.delay(r)
+	}
+	return l.process(r)
 }

@@ -165,12 +165,12 @@ func closingSteps(next []*relation.Relation, found *analysis.FinalWindows) (step
 type punctuality map[*relation.Relation]bool
 
 // of reports whether the stream r has no late records. A topic can have them, and so can
-// MATCH_RECOGNIZE (see warnOfLastMatches). The results of a group or a top-N with a window have
-// none. Any other step has none if its input streams have none.
+// MATCH_RECOGNIZE (see warnOfLastMatches) and a call with timers. The results of a group or a top-N
+// with a window have none. Any other step has none if its input streams have none.
 func (p punctuality) of(r *relation.Relation) bool {
 	punctual, done := p[r]
 	switch {
-	case done, r.Table != nil, r.Recognize != nil:
+	case done, r.Table != nil, r.Recognize != nil, r.HasTimers():
 	case r.Query != nil && r.Query.Group != nil, r.Rank != nil && r.Rank.Window != nil:
 		punctual = true
 	default:

@@ -5,4 +5,9 @@ type Call struct {
 	// Function is the name of the function, for messages.
 	Function string
 	Inputs   []*Relation
+	// HasUID is true if the argument uid gives the relation its name.
+	HasUID bool
+
+	Process *Process
+	Delay   *Delay
 }

@@ -57,6 +57,12 @@ func (p *parser) memberType() types.Type {
 
 // rowType reads the names and types of fields, and then the closing token end.
 func (p *parser) rowType(end string) types.Type {
+	return types.Nest(types.Struct, p.members(end, func(Name) types.Type { return p.memberType() })...)
+}
+
+// members reads a list of different names, and then the closing token end. typeOf reads what follows
+// a name.
+func (p *parser) members(end string, typeOf func(Name) types.Type) []types.Member {
 	taken := map[string]bool{}
 	fields := commaList(p, func() types.Member {
 		name := p.name()
@@ -64,10 +70,10 @@ func (p *parser) rowType(end string) types.Type {
 			p.fail(name.Pos, "a ROW takes up to %d fields with different names; remove %s", maxFields, name.Text)
 		}
 		taken[name.Text] = true
-		return types.Member{Name: name.Text, Type: p.memberType()}
+		return types.Member{Name: name.Text, Type: typeOf(name)}
 	})
 	p.expect(end)
-	return types.Nest(types.Struct, fields...)
+	return fields
 }
 
 // constructor reads ARRAY[...] or MAP[...].

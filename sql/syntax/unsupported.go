@@ -19,7 +19,7 @@ type construct struct {
 const (
 	useTop     = "filter by ROW_NUMBER() OVER (...)"
 	useJSON    = "declare the column as STRING and read its parts with JSON_VALUE"
-	useProcess = "use the verb process or call in a pipeline file"
+	useProcess = "use a function with state; see docs/sql/stateful-functions.md"
 	useOver    = "use GROUP BY, or ROW_NUMBER() OVER (...) with a limit"
 )
 

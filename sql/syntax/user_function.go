@@ -61,11 +61,20 @@ func (p *parser) createFunction() []Statement {
 func (p *parser) signature(f *Function) {
 	p.expect("(")
 	if !p.accept(")") {
-		f.Params = p.rowType(")").Members()
+		f.Params = p.members(")", func(name Name) types.Type {
+			if p.accept("TABLE") {
+				f.TableParams = append(f.TableParams, name.Text)
+				return types.Type{}
+			}
+			return p.memberType()
+		})
 	}
 
 	p.expect("RETURNS")
 	f.Table = p.accept("TABLE")
+	if f.TakesTables() && !f.Table {
+		p.fail(p.pos(), "a function with a TABLE parameter returns a table; write RETURNS TABLE (name type, ...)")
+	}
 	if f.Table {
 		p.expect("(")
 		f.Returns = types.ArrayOf(p.rowType(")"))
@@ -85,6 +94,9 @@ func (p *parser) dropFunction(c *Command) {
 // userCall reads the arguments of a call of the user's function f. The checker recognizes built-in
 // functions by Expr.Text, so this call gets the Text "the function NAME", which none of them has.
 func (p *parser) userCall(at Pos, f *Function) *Expr {
+	if f.TakesTables() {
+		p.fail(at, "%s takes a table; write FROM %[1]s(TABLE t PARTITION BY id)", f.Name.Text)
+	}
 	var args []*Expr
 	if !p.is(")") {
 		args = commaList(p, p.expr)

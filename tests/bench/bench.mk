@@ -57,6 +57,9 @@ bench-call: kafka ## a keyed count with aggregate, process, call to the Python S
 	$(CACHE)/quix/bin/pip install -q quixstreams==$(QUIX_VERSION)
 	BENCH_PYTHON=$(CACHE)/quix/bin/python $(GO) test -count=1 -timeout 20m -tags bench -v -run TestCalls ./tests/bench
 
+bench-functions: kafka ## a function with state through SQL, beside the same through YAML
+	$(GO) test -count=1 -timeout 20m -tags bench -v -run TestTableFunctions ./tests/bench
+
 GUARDED = $(shell grep -rl --include=*_test.go '^func BenchmarkGuard' . | xargs -n1 dirname | sort -u)
 bench-guard: ## what a record costs on each hot path, against the least that it can; fails where a change has doubled it
 	$(GO) test -p 1 -run '^$$' -bench '^BenchmarkGuard' -benchtime 1s $(GUARDED)

@@ -42,6 +42,7 @@ operators:
   sessions: {from: rows, key: n, sessions: {gap: 1m}}
   window_rows: {from: totals, key: n, window_rows: {time: n}, window: {size: 1m}}
   retime: {from: rows, retime: {from: n, earlier: 1m}}
+  delay: {from: rows, key: n, delay: {until: n}}
   process: {from: rows, key: n, process: own}
   call: {from: rows, key: n, call: {url: "http://127.0.0.1:1/f"}}
   apply: {from: totals, apply: {function: own, args: "{n: n}", into: m}}

@@ -32,6 +32,11 @@ const onTime, uid = "on_time", "uid"
 
 var commonParams = []param{{onTime, descriptorParam, true}, {uid, valueParam, true}}
 
+// IsCommonParam reports whether every function with a table argument has a parameter of that name.
+func IsCommonParam(name string) bool {
+	return slices.ContainsFunc(commonParams, func(p param) bool { return strings.EqualFold(p.name, name) })
+}
+
 // match fills c.args, and reports whether the arguments fit params.
 func (c *call) match(params []param) bool {
 	var names []string

@@ -12,7 +12,7 @@ import (
 )
 
 // builtIn has the built-in functions, by their names in upper case.
-var builtIn = map[string]function{}
+var builtIn = map[string]function{"DELAY": delay}
 
 // function describes a function with table arguments.
 type function struct {
@@ -74,9 +74,12 @@ func Check(b *clause.Builder, name string, def *syntax.TableCall, rows Rows) *re
 
 // find returns the function of a call. It reports an error if there is none.
 func find(b *clause.Builder, def *syntax.TableCall) (f function, found bool) {
+	if def.Function != nil {
+		return declared(def.Function), true
+	}
 	name := strings.ToUpper(def.Name.Text)
 	if f, found = builtIn[name]; !found {
-		b.Errorf(def.Name.Pos, "unknown table function %s; declare it with CREATE FUNCTION ... RETURNS TABLE (...)%s",
+		b.Errorf(def.Name.Pos, "unknown table function %s%s; declare yours with CREATE FUNCTION ... RETURNS TABLE (...)",
 			name, nearest.Hint(name, slices.Sorted(maps.Keys(builtIn))))
 	}
 	return f, found

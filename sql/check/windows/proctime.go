@@ -19,7 +19,12 @@ func useKafkaTime(b *clause.Builder, at syntax.Pos, in *clause.Input) bool {
 	const declare = "declare a column TIMESTAMP_LTZ(3) METADATA FROM 'timestamp' with a WATERMARK"
 	switch r := ByKafkaTime(in.Relation); r {
 	case nil:
-		b.Unsupported(at, "a window on PROCTIME() for rows that come from no table", declare)
+		if call := in.Relation.CallByWallClock(); call != nil {
+			b.Unsupported(at, "a window after "+call.Function+" without on_time",
+				"add on_time, and put the window on rowtime, or insert the rows into a topic first")
+		} else {
+			b.Unsupported(at, "a window on PROCTIME() for rows that come from no table", declare)
+		}
 		return false
 	// The input has that event time already.
 	case in.Relation:

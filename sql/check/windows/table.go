@@ -119,7 +119,7 @@ func followsWatermark(r *relation.Relation) bool {
 	case r.Join != nil:
 		return r.Join.Kind == relation.AsOf
 	}
-	return r.Recognize != nil || r.WindowRows != nil
+	return r.Recognize != nil || r.WindowRows != nil || r.HasTimers() && r.Timed
 }
 
 // tableWait returns how many milliseconds after its end a window over table still takes changes. The

@@ -13,7 +13,7 @@ import (
 var guidesWithOwnTests = []string{
 	"docs/connectors/jdbc.md", "docs/yaml/python.md", "docs/sql/user-functions.md", "docs/yaml/extending.md",
 	"docs/yaml/go.md", "docs/sql/views.md", "docs/sql/cookbook.md", "docs/yaml/recipes.md",
-	"docs/connectors/clickhouse.md",
+	"docs/connectors/clickhouse.md", "docs/sql/stateful-functions.md",
 }
 
 // guides has the directories whose pages are guides, and the single guides of other sections.

@@ -23,6 +23,10 @@ func TestServices(t *testing.T) {
 		t.Parallel()
 		serviceShell(t, bin, t.TempDir()).check(t, readPage(t, "docs/sql/user-functions.md"))
 	})
+	t.Run("stateful", func(t *testing.T) {
+		t.Parallel()
+		serviceShell(t, bin, t.TempDir()).check(t, readPage(t, "docs/sql/stateful-functions.md"))
+	})
 	t.Run("views", func(t *testing.T) {
 		t.Parallel()
 		_, port, _ := strings.Cut(ports.Free(t), ":")

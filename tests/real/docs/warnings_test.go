@@ -22,6 +22,7 @@ func TestFirstJobsHaveNoWarnings(t *testing.T) {
 		"docs/yaml/pipelines.md", "docs/sql/totals-and-rankings.md", "docs/sql/patterns.md", "docs/sql/ttl.md",
 		"docs/yaml/verbs.md", "docs/yaml/csv.md", "docs/yaml/recipes.md", "docs/sql/views.md",
 		"docs/connectors/jdbc.md", "docs/connectors/http.md", "docs/sql/database-statements.md",
+		"docs/sql/stateful-functions.md",
 	}
 
 	for _, name := range pages {

@@ -13,12 +13,12 @@ import (
 	"github.com/weirstream/weir/tests/virtual"
 )
 
-// callees are the services that the job calls: the function worth, the handler dropRepeats, and
-// the destination of mailed.
+// callees are the services that the job calls: the functions worth and tally, the handler dropRepeats,
+// and the destination of mailed.
 type callees struct {
-	functionURL, handlerURL string
-	mail                    *delivertest.Service
-	api                     *plainAPI
+	functionURL, handlerURL, tallyURL string
+	mail                              *delivertest.Service
+	api                               *plainAPI
 
 	down atomic.Bool
 	// calls counts the records that the function and the handler have got.
@@ -47,6 +47,7 @@ func newCallees(t *testing.T) *callees {
 	}
 	c.functionURL = virtual.Serve(t, servicetest.Service{Func: counted(worth), Intercept: refuse}).URL
 	c.handlerURL = virtual.Serve(t, servicetest.Service{Func: counted(dropRepeats), Intercept: refuse}).URL
+	c.tallyURL = virtual.Serve(t, servicetest.Service{Func: counted(tally), Intercept: refuse}).URL
 	return c
 }
 

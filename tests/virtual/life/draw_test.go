@@ -171,6 +171,8 @@ var themes = map[string]theme{
 		sometimes: []string{"windows", "valued"},
 		menu:      slices.Concat(shutdowns, shutdowns, shutdowns, outages, faults[:2]), length: 6,
 	},
+	"timers": timersTheme,
+	"delays": delaysTheme,
 	"logins": {
 		job:       "managed request-bytes={0|4096} instances={1|3} parallelism={1..2} count={0|200} seed={1..999}",
 		always:    []string{"totals", "charged"},

@@ -61,7 +61,7 @@ func newLife(t *testing.T, o operation, counts map[string]int) *life {
 
 	l.job = newDeployment(t, l.broker.Brokers()[0], cmp.Or(o.numbers["instances"], 1))
 	l.job.urls = strings.NewReplacer("@function", l.callees.functionURL, "@mail", l.callees.mail.URL,
-		"@api", l.callees.api.url)
+		"@api", l.callees.api.url, "@tally", l.callees.tallyURL, "@screen", l.callees.handlerURL)
 	l.job.pipeline = fmt.Sprintf(handlerPipeline, l.callees.handlerURL, cmp.Or(o.numbers["batch"], 500))
 	if o.has("unaligned") {
 		l.job.set("weir.checkpoint.alignment", "unaligned")

@@ -139,6 +139,8 @@ var queries = map[string]*query{
 	"clubs":  countRows(members),
 	"crowds": countRows(visitors),
 
+	"tallied": tallied, "sifted": sifted, "postponed": postponed, "deferred": deferred, "shifted": shifted,
+
 	"stacked": {sql: stackedSQL, expect: computeStack, recomputed: true},
 
 	"valued": {

@@ -82,6 +82,7 @@ func (s script) sql() string {
 	if s.reads("quotes") {
 		text += quotesTable
 	}
+	text += timerFunctions
 	if s.ordersTwice {
 		text += secondOrders
 	}

@@ -71,7 +71,8 @@ func CompileFunction(c *verb.Compiler, described string) *Function {
 	if !c.HasKey {
 		c.Errorf(section, "requires key; key: key keeps the record's key")
 	}
-	if f.thenBy = top.CompileSortKey(c, section.Get("then_by")); f.thenBy != nil && !c.In.Timed {
+	f.thenBy = top.CompileSortKey(c, section.Get("then_by"))
+	if f.thenBy != nil && !c.In.Timed {
 		c.Errorf(section.Get("then_by"), "needs the order of event time; set time on the sources, and remove clock")
 	}
 	f.Outputs.Rows = rowType(c, section.Get("returns"))
