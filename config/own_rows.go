@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -105,7 +104,7 @@ func (d *document) writesTableOf(c *Config, sink *topology.SinkNode, lookup *top
 	}
 	written := c.Spec.Sinks[at].Section(kind)
 	readURL, writtenURL := address("operators."+lookup.Name+".lookup", read), address("sinks."+sink.Name, written)
-	readName, writtenName := sqltable.Fold(read.Get("table").Text), sqltable.Fold(written.Get("table").Text)
+	readName, writtenName := strings.ToLower(read.Get("table").Text), strings.ToLower(written.Get("table").Text)
 
 	readDatabase, _, _ := strings.Cut(readURL, "?")
 	writtenDatabase, _, _ := strings.Cut(writtenURL, "?")
