@@ -93,14 +93,14 @@ func appendBarrier(to []byte, b record.Barrier) []byte {
 	if b.Unsettled {
 		flags |= unsettledFlag
 	}
-	if b.Waiting != 0 || b.Raised != 0 {
+	if b.Waiting != "" || b.Raised != 0 {
 		flags |= waitingFlag
 	}
 	to = binary.AppendVarint(to, int64(b.Checkpoint))
 	to = binary.AppendVarint(to, int64(b.Attempt))
 	to = append(to, flags)
 	if flags&waitingFlag != 0 {
-		to = binary.AppendVarint(binary.AppendUvarint(to, b.Waiting), b.Raised)
+		to = binary.AppendVarint(appendBytes(to, []byte(b.Waiting)), b.Raised)
 	}
 	to = binary.AppendVarint(to, b.Next.ProducerID)
 	to = binary.AppendVarint(to, int64(b.Next.Epoch))
@@ -109,7 +109,7 @@ func appendBarrier(to []byte, b record.Barrier) []byte {
 
 // maxBarrier returns an upper bound on the encoded size of b.
 func maxBarrier(b record.Barrier) int {
-	return 1 + 7*binary.MaxVarintLen64 + len(b.Next.TransactionalID)
+	return 1 + 7*binary.MaxVarintLen64 + len(b.Waiting) + len(b.Next.TransactionalID)
 }
 
 // decodeBarrier reads the output of appendBarrier. It rejects a body that is truncated, has bytes
@@ -120,7 +120,7 @@ func decodeBarrier(body []byte) (b record.Barrier, err error) {
 	flags := d.byte()
 	b.Final, b.Unsettled = flags&finalFlag != 0, flags&unsettledFlag != 0
 	if flags&waitingFlag != 0 {
-		b.Waiting, b.Raised = d.uvarint(), d.varint()
+		b.Waiting, b.Raised = string(d.bytes(d.uvarint())), d.varint()
 	}
 	b.Next.ProducerID = d.varint()
 	epoch := d.varint()

@@ -471,7 +471,7 @@ func FuzzBatch(f *testing.F) {
 
 func FuzzBarrier(f *testing.F) {
 	f.Add(appendBarrier(nil, record.Barrier{
-		Checkpoint: 5, Attempt: 2, Final: true, Unsettled: true, Waiting: 1<<63 | 5, Raised: 1_800_000_000_000,
+		Checkpoint: 5, Attempt: 2, Final: true, Unsettled: true, Waiting: "\x05\x00\x80", Raised: 1_800_000_000_000,
 		Next: record.Identity{TransactionalID: "job-0", ProducerID: 4, Epoch: 9},
 	}))
 	f.Fuzz(func(t *testing.T, body []byte) {

@@ -25,10 +25,11 @@ type Barrier struct {
 	// Unsettled is true if records before the barrier may still have results that follow it. It is
 	// set only in a barrier that travels through a channel between subtasks.
 	Unsettled bool `json:"-"`
-	// Waiting has the bit i mod 64 set if a part of a change for output i waits in the state of a step.
-	// Raised is the greatest due time that a step has given a record whose own time had passed, or 0.
+	// Waiting has the bit i%8 of its byte i/8 set if a part of a change for output i waits in the state
+	// of a step. Raised is the greatest due time that a step has given a record whose own time had
+	// passed, or 0. It is EndOfTime if an unaligned barrier has left before it could learn that time.
 	// Like Unsettled, they are set only in a channel.
-	Waiting uint64 `json:"-"`
+	Waiting string `json:"-"`
 	Raised  int64  `json:"-"`
 }
 

@@ -47,6 +47,8 @@ type chain struct {
 	// step, here or upstream. raised is the greatest record.Barrier.Raised so far (split_changes.go).
 	waiting outputSet
 	raised  int64
+	// raisedUnknown is true if the next barrier has passed a chain before the barriers of its inputs.
+	raisedUnknown bool
 	// catchingUp is true within a call that does due work for the passing barrier. Unlike pending
 	// output, the results of that work may wait in the replay queue for capacity; see flushing.
 	// caughtUp is true once the barrier has stopped waiting for the due work of the step that it passes

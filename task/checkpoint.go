@@ -168,8 +168,8 @@ func (s *Subtask) forward(c *chain) error {
 	cp.leavesResults = cp.leavesResults || c.asyncBusy() || c.paused > 0 || s.time.behind()
 	cp.serviceDown = cp.serviceDown || awaitsOutage(s, c)
 	b := cp.barrier
-	b.Unsettled, b.Waiting, b.Raised = c.unsettled, uint64(c.waiting), c.raised
-	c.unsettled, c.waiting, c.skipsReplies = false, 0, false
+	b.Unsettled, b.Waiting, b.Raised = c.unsettled, string(c.waiting), c.raisedBound()
+	c.unsettled, c.waiting, c.raisedUnknown, c.skipsReplies = false, "", false, false
 	c.phase, c.passing, c.passed, c.ended = processing, nil, b.Checkpoint, b.Final
 	for _, ch := range c.out {
 		ch.Send(exchange.Message{Barrier: b})

@@ -90,13 +90,14 @@ func holdsErrors(s *Subtask) bool {
 	return false
 }
 
-// holdsFatalError reports whether the oldest error that step i holds would stop the job.
-func holdsFatalError(s *Subtask, i int) bool {
+// holdsLastingError reports whether the oldest error that step i holds would stop the job, or write a
+// dead letter. No later row could undo either.
+func holdsLastingError(s *Subtask, i int) bool {
 	if s.steps[i].failing.Len() == 0 {
 		return false
 	}
 	oldest := s.steps[i].failing.Oldest()
-	return s.opts.Plan.Steps[i].RejectionFor(oldest.Record.Source, oldest.Cause).Policy == topology.Fail
+	return s.opts.Plan.Steps[i].RejectionFor(oldest.Record.Source, oldest.Cause).Policy != topology.Drop
 }
 
 // rejectOldest applies on_error to the oldest error that step i holds.
@@ -112,9 +113,9 @@ func rejectOldest(s *Subtask, i int) error {
 func passFailing(s *Subtask, c *chain, i int) error {
 	st := &s.steps[i]
 	// A row may fail only because a part of its change still waits upstream (split_changes.go). That
-	// must not stop the job. The barrier becomes unsettled, so that the row's tombstone waits too. The
+	// must not count. The barrier becomes unsettled, so that the row's tombstone waits too. The
 	// outputs may then ask for a pause of the sources, which would keep that part from ever passing.
-	waits := c.waiting&st.outputs != 0 && holdsFatalError(s, i)
+	waits := c.waiting.meets(st.outputs) && holdsLastingError(s, i)
 	if isOver := st.patience.isOver(waits, s.opts.Now()); waits && !isOver {
 		c.unsettled, c.passing.needsInput = true, true
 	}

@@ -276,7 +276,7 @@ func (h *heldOutput) pass(s *Subtask, c *chain) (more bool, err error) {
 func (h *heldOutput) weigh(s *Subtask, c *chain) verdict {
 	now, waits := s.opts.Now(), c.waiting.has(h.index)
 	v := verdict{
-		checkpoint: c.passing.id, incomplete: c.unsettled || waits, raised: c.raised,
+		checkpoint: c.passing.id, incomplete: c.unsettled || waits, raised: c.raisedBound(),
 		writeBy: now.Add(s.opts.SettleTimeout),
 	}
 	v.overdue = h.patience.isOver(v.incomplete, now)

@@ -113,6 +113,7 @@ func (s *Subtask) overtake(cp *checkpoint) error {
 			continue
 		}
 		c.unsettled = true // an input may have records before the barrier
+		c.raisedUnknown = true
 		overtakeTaken(cp, c, s.opts.Index)
 		if err := s.pass(c, cp.barrier); err != nil {
 			return err
@@ -152,7 +153,7 @@ func (s *Subtask) collect(c *chain, i int) error {
 		}
 		// Overtake has moved the barrier to the front of the channel, so it is the next message.
 		m, _ := in.channel.Receive()
-		c.raised = max(c.raised, m.Barrier.Raised)
+		c.noteRaised(m.Barrier)
 		if _, err := c.arrive(i, m.Barrier); err != nil {
 			return err
 		}

@@ -133,8 +133,9 @@ func (s *Subtask) receive(c *chain, input int, m exchange.Message) error {
 		c.first = time.Now()
 	}
 	c.unsettled = c.unsettled || m.Barrier.Unsettled
-	c.waiting |= outputSet(m.Barrier.Waiting)
-	c.raised = max(c.raised, m.Barrier.Raised)
+	c.waiting = c.waiting.with(outputSet(m.Barrier.Waiting))
+	c.raisedUnknown = c.raisedUnknown || m.Barrier.Raised == record.EndOfTime
+	c.noteRaised(m.Barrier)
 	aligned, err := c.arrive(input, m.Barrier)
 	if err != nil || !aligned {
 		return err
@@ -145,7 +146,7 @@ func (s *Subtask) receive(c *chain, input int, m exchange.Message) error {
 // arrive gives a barrier to the aligner. The aligner requires a barrier to be the same on all
 // inputs, so arrive clears the fields that each sender sets for itself.
 func (c *chain) arrive(input int, b record.Barrier) (aligned bool, err error) {
-	b.Unsettled, b.Waiting, b.Raised = false, 0, 0
+	b.Unsettled, b.Waiting, b.Raised = false, "", 0
 	return c.aligner.Arrive(input, b)
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -39,14 +40,6 @@ func (p *patience) isOver(waits bool, now time.Time) bool {
 	return now.Sub(p.since) >= maxHold
 }
 
-// outputSet has a bit for each output. In a plan with more than 64 outputs, several share a bit,
-// and so may wait for each other's changes.
-type outputSet uint64
-
-func setOf(output int) outputSet { return 1 << (output % 64) }
-
-func (s outputSet) has(output int) bool { return s&setOf(output) != 0 }
-
 // markOutputs sets step.outputs, without those whose rows never show a part of a change. The readers
 // of a step come later in the plan.
 func markOutputs(s *Subtask) {
@@ -55,13 +48,13 @@ func markOutputs(s *Subtask) {
 		for _, t := range targets {
 			switch t.Kind {
 			case topology.ToStep:
-				all |= s.steps[t.Index].outputs
+				all = all.with(s.steps[t.Index].outputs)
 			case topology.ToEdge:
-				all |= reach(s.opts.Plan.Edges[t.Index].Out)
+				all = all.with(reach(s.opts.Plan.Edges[t.Index].Out))
 			default:
 				outputs := s.opts.Plan.Outputs
 				if t.Index >= len(outputs) || !outputs[t.Index].NeverTransient {
-					all |= setOf(t.Index)
+					all = all.with(setOf(t.Index))
 				}
 			}
 		}
@@ -75,6 +68,22 @@ func markOutputs(s *Subtask) {
 // isDueBy reports whether a due time is not after a raised one, which is 0 if there is none.
 func isDueBy(due, raised int64) bool { return raised != 0 && due <= raised }
 
+// noteRaised keeps the raised time of a barrier from an input, if the sender has known it.
+func (c *chain) noteRaised(b record.Barrier) {
+	if b.Raised != record.EndOfTime {
+		c.raised = max(c.raised, b.Raised)
+	}
+}
+
+// raisedBound returns record.Barrier.Raised for the barrier that is passing c. An unaligned barrier
+// passes before those of the inputs have told their raised times, so any row is then in doubt.
+func (c *chain) raisedBound() int64 {
+	if c.raisedUnknown {
+		return record.EndOfTime
+	}
+	return c.raised
+}
+
 // noteWaiting tells the barrier that is passing c whether a part of a change waits in step i. The
 // replay of a repair publishes only its last rows, and may end while such a part waits.
 func noteWaiting(s *Subtask, c *chain, i int) {
@@ -87,6 +96,6 @@ func noteWaiting(s *Subtask, c *chain, i int) {
 	sorter, sorts := st.timed.(ttlSorter)
 	waitsWhole := sorts && s.opts.Plan.Steps[i].KeepsChangesWhole && sorter.WaitsByKey()
 	if st.awaitsTTL && !waitsWhole || st.awaitsTable || st.firstDue != 0 && isDueBy(st.firstDue, c.raised) {
-		c.waiting |= st.outputs
+		c.waiting = c.waiting.with(st.outputs)
 	}
 }
