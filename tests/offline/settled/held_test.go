@@ -176,11 +176,13 @@ INSERT INTO routed SELECT IF(total >= 1000, 'totals', 'others'), currency, total
 	}
 }
 
-// Each transfer has a debit and a credit, and the TTL is too long to matter.
+// Each transfer has a debit and a credit, and the TTL is too long to matter. The view used has the same
+// rows as balances, but its filter could tell whether a balance has started again.
 const balances = `CREATE TABLE transfers (id INT, payee INT, cents INT)
   WITH ('connector' = 'kafka', 'topic' = 'transfers', 'format' = 'json');
 CREATE VIEW balances AS SELECT id, SUM(cents) AS balance, COUNT(*) AS legs FROM
-  (SELECT id, -cents AS cents FROM transfers UNION ALL SELECT payee, cents FROM transfers) GROUP BY id;`
+  (SELECT id, -cents AS cents FROM transfers UNION ALL SELECT payee, cents FROM transfers) GROUP BY id;
+CREATE VIEW used AS SELECT * FROM balances WHERE legs < 1000;`
 
 // startSplitTransfer leaves the credit of a transfer waiting for a TTL, after its debit has passed.
 // The account 1 seems expired, but a partition that cannot be read may still renew it.
@@ -221,7 +223,7 @@ func (j job) lastRows() map[string]int {
 }
 
 func TestRowsWaitForATTLForHalfAMinute(t *testing.T) {
-	j := startSplitTransfer(t, "INSERT INTO totals SELECT 1, SUM(balance) FROM balances")
+	j := startSplitTransfer(t, "INSERT INTO totals SELECT 1, SUM(balance) FROM used")
 	before := len(j.Output("totals"))
 	j.Wait(29 * time.Second)
 	j.commit()
@@ -238,7 +240,7 @@ func TestRowsWaitForATTLForHalfAMinute(t *testing.T) {
 
 // The divisor is 0 only while the credit waits.
 func TestAPartOfAChangeThatWaitsDoesNotStopTheJob(t *testing.T) {
-	j := startSplitTransfer(t, "INSERT INTO totals SELECT 1, 60 / (SUM(balance) + 5) FROM balances")
+	j := startSplitTransfer(t, "INSERT INTO totals SELECT 1, 60 / (SUM(balance) + 5) FROM used")
 	j.Stall("transfers", 1, false)
 	j.Wait(15 * time.Second)
 	j.commit()
@@ -247,10 +249,21 @@ func TestAPartOfAChangeThatWaitsDoesNotStopTheJob(t *testing.T) {
 	}
 }
 
+func TestAPartOfAChangeThatWaitsIsNoDeadLetter(t *testing.T) {
+	j := startSplitTransfer(t, "INSERT INTO totals SELECT 1, 60 / (SUM(balance) + 5) FROM used",
+		"'topic' = 'transfers'", "'topic' = 'transfers'"+deadLetters)
+	j.Stall("transfers", 1, false)
+	j.Wait(15 * time.Second)
+	j.commit()
+	if got := slices.Compact(j.totals()); !slices.Equal(got, []int{12}) || len(j.Output("dead")) > 0 {
+		t.Errorf("the totals are %v, with %d dead letters", got, len(j.Output("dead")))
+	}
+}
+
 // A database asks for a pause of the input at an unsettled barrier. The credit could then never pass
 // in a backlog, and the error would stop the job.
 func TestAnErrorThatWaitsForAPartOfAChangeDoesNotPauseTheInput(t *testing.T) {
-	j := startSplitTransfer(t, `INSERT INTO totals SELECT 1, 60 / (SUM(balance) + 5) FROM balances;
+	j := startSplitTransfer(t, `INSERT INTO totals SELECT 1, 60 / (SUM(balance) + 5) FROM used;
 CREATE TABLE copies (id INT) WITH ('connector' = 'kafka', 'topic' = 'copies', 'format' = 'json');
 INSERT INTO copies SELECT id FROM transfers;`, toDatabase...)
 	must(t, j.Checkpoint(t.Context()))

@@ -232,11 +232,20 @@ func TestWhichSinksBeginToNet(t *testing.T) {
 	}
 }
 
-// The backlog spans many TTLs. The legs of each record add up to 1.
+// The legs of each record add up to 1. The filter passes all rows, but could tell when a group expires.
 func TestNoTotalBehindTTLsIsFalse(t *testing.T) {
 	const total = `(SELECT 0 AS a, SUM(b) AS b, SUM(c) AS c FROM (SELECT k, COUNT(*) AS b, SUM(c) AS c FROM
-		(SELECT a AS k, c + 1 AS c FROM s UNION ALL SELECT b, -c FROM s) GROUP BY k))`
-	held := int64(0)
+		(SELECT a AS k, c + 1 AS c FROM s UNION ALL SELECT b, -c FROM s) GROUP BY k) %s)`
+	if addUpBacklogs(t, fmt.Sprintf(total, "WHERE b < 1000"), 0) == 0 {
+		t.Error("no backlog has split a change")
+	}
+	// No record of this query waits, so the backlog may last longer than an output would hold its rows.
+	addUpBacklogs(t, fmt.Sprintf(total, ""), 10*time.Second)
+}
+
+// addUpBacklogs checks the totals of backlogs that span many TTLs, with a pause before each checkpoint.
+// It returns the number of rows that have been held.
+func addUpBacklogs(t *testing.T, total string, pause time.Duration) (held int64) {
 	for seed := range uint64(6) {
 		r := startTruthRun(t, rand.New(rand.NewPCG(seed, 4)), "1 h", "a", truthQuery{text: total})
 		for i := range 100 {
@@ -245,6 +254,7 @@ func TestNoTotalBehindTTLsIsFalse(t *testing.T) {
 		}
 
 		for range 40 {
+			r.Wait(pause)
 			must(t, r.Step(t.Context(), r.random.IntN(4)))
 			must(t, r.Checkpoint(t.Context()))
 			held += noticesOf(r.Job, notice.UnsettledHeld)
@@ -263,7 +273,5 @@ func TestNoTotalBehindTTLsIsFalse(t *testing.T) {
 			t.Errorf("seed %d ends with %d of 100 records", seed, row.C)
 		}
 	}
-	if held == 0 {
-		t.Error("no backlog has split a change")
-	}
+	return held
 }

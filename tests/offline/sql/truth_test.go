@@ -263,6 +263,13 @@ func TestEveryCommittedRecordWasTrueAfterAQuietPeriod(t *testing.T) {
 		for range truthRounds {
 			wantOnlyTrueRecords(t, r.round(0))
 		}
+
+		o := r.Options()
+		o.Expires = true
+		must(t, r.Restart(o))
+		for range truthRounds {
+			wantOnlyTrueRecords(t, r.round(0))
+		}
 	})
 }
 

@@ -126,6 +126,7 @@ func (p *planner) flexiblePace(st *physical.Step, o *dag.OperatorNode, d demand)
 	}
 	// Without any demand, no later step depends on when this one removes an expired group.
 	retains := d == demand{} && groupsStream(o)
+	hidden := d == demand{} && o.ExpiryHidden && p.graph.SortingRole(o) == dag.RoleVerb
 	d.ttl = pace.Shortest(d.ttl, p.graph.TTLOf(o))
 	// finalizes is true if the step's timers make rows final. Either a TTL applies to o (TTLOf) and
 	// its results are final rows or a table, or a TTL of o or upstream makes rows final (FinalTTL)
@@ -147,7 +148,7 @@ func (p *planner) flexiblePace(st *physical.Step, o *dag.OperatorNode, d demand)
 		Finalizes: st.Role == dag.RoleVerb && finalizes,
 		BothTimes: deduplicatesByBothTimes(o),
 		Joined:    p.graph.Merged(o.Inputs()).Joined,
-		Retains:   retains,
+		Retains:   retains, ExpiryHidden: hidden,
 	}, d
 }
 

@@ -215,9 +215,14 @@ func (o *operator) keepsRowsApart() bool {
 	// Bypass is true if the primary key of the source already keeps the rows apart.
 	case o.Key == nil, o.graph.Shortcuts.Bypass(o.Name), o.Compiled.Traits.UniqueKey && !o.in.several:
 		return true
-	case slices.ContainsFunc(o.Key.Program.Names(), func(name string) bool { return name != dag.RecordKey }):
+	}
+	return keepsApart(o.graph, o.From[0], o.Key)
+}
+
+// keepsApart reports whether key reads only the keys of a table, and keeps different ones distinct.
+func keepsApart(g *dag.Graph, table string, key *dag.KeyChange) bool {
+	if slices.ContainsFunc(key.Program.Names(), func(name string) bool { return name != dag.RecordKey }) {
 		return false
 	}
-
-	return keycover.LayoutOf(o.graph, o.From[0]).Judge(keycover.Reads(o.Key.Program)...) == unique.Distinct
+	return keycover.LayoutOf(g, table).Judge(keycover.Reads(key.Program)...) == unique.Distinct
 }

@@ -3,7 +3,10 @@ package netting
 import (
 	"slices"
 
+	"github.com/weirstream/weir/sql/expr"
+	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // An output holds its rows while a record for it waits in a step; see task/split_changes.go. This
@@ -36,17 +39,71 @@ func Splitting(g *dag.Graph, taken dag.Shortcuts) map[string]bool {
 
 	found := map[string]bool{}
 	for _, o := range all {
-		hasParts := o.in.several || o.In.Table && o.Key != nil
+		hasParts := o.in.several || o.movesRows()
 		behind := downstream(g, func(d *dag.OperatorNode) bool { return slices.Contains(d.Inputs(), o.Name) })
 		joinsParts := func(d operator) bool { return behind[d.Name] && (d.rejoins || hasParts && d.mixesKeys()) }
-		if o.Sides != nil || slices.ContainsFunc(all, joinsParts) {
+		if o.joinsOwnParts() || slices.ContainsFunc(all, joinsParts) {
 			found[o.Name], found[taken.RunsAs(o.Name)] = true, true
 		}
 	}
 	return found
 }
 
-// mixesKeys reports whether a result can depend on several keys of the input.
+// joinsOwnParts reports whether o is a join in which two parts of one record can meet in a row.
+func (o *operator) joinsOwnParts() bool {
+	return o.Sides != nil && (o.rejoins || o.movesRows() || o.in.several && o.mixesKeys())
+}
+
+// mixesKeys reports whether a result can depend on several keys of one input.
 func (o *operator) mixesKeys() bool {
-	return o.Sides != nil || o.Key != nil && !o.In.Table || !o.keepsRowsApart()
+	if o.Sides != nil {
+		return !o.joinsByKey()
+	}
+	return o.Key != nil && !o.In.Table || !o.keepsRowsApart()
+}
+
+// joinsByKey reports whether o gives each row of a table at most one row of another, by the key of that.
+func (o *operator) joinsByKey() bool {
+	two, left, right := o.Compiled.TwoInputs, &o.Sides[verb.Left], &o.Sides[verb.Right]
+	if !o.Compiled.MakesTable || two.ByPair || two.Broadcast || !left.Shape.Table || !right.Shape.Table {
+		return false
+	}
+	return len(right.From) == 1 && (right.Key == nil || keepsApart(o.graph, right.From[0], right.Key))
+}
+
+// movesRows reports whether an update of an input row can change the key under which o takes it. That
+// update is then a deletion under one key, and an insertion under another.
+func (o *operator) movesRows() bool {
+	moves := func(from []string, key *dag.KeyChange) bool {
+		return key != nil && (len(from) > 1 || !followsKey(o.graph, from[0], key.Program))
+	}
+	if o.Sides == nil {
+		return o.In.Table && moves(o.From, o.Key)
+	}
+	return slices.ContainsFunc(o.Sides, func(s dag.SideNode) bool { return s.Shape.Table && moves(s.From, s.Key) })
+}
+
+// followsKey reports whether the key of a row of stream determines the value of p. It looks through
+// maps and filters for columns that are made from the key.
+func followsKey(g *dag.Graph, stream string, p *expression.Program) bool {
+	e := p.SQL()
+	if e == nil {
+		return !slices.ContainsFunc(p.Names(), func(name string) bool { return name != dag.RecordKey })
+	}
+	return e.Repeatable() && !e.Contains(func(part *expr.Expr) bool {
+		return part.Op == expr.Part && part.Name != "KEY" || part.Op == expr.Field && !isKeyColumn(g, stream, part.Name)
+	})
+}
+
+func isKeyColumn(g *dag.Graph, stream, column string) bool {
+	o := g.Operator(stream)
+	if o == nil || o.Key != nil || len(o.From) != 1 || !o.In.Table {
+		return false
+	}
+	if o.Op == dag.Filter {
+		return isKeyColumn(g, o.From[0], column)
+	}
+	return o.Op == dag.Project && slices.ContainsFunc(o.Expressions, func(e dag.VerbExpression) bool {
+		return e.Arg.Name == column && followsKey(g, o.From[0], e.Program)
+	})
 }

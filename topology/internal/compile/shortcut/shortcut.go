@@ -90,6 +90,7 @@ func Offer(g *dag.Graph, options rewrite.Options) {
 		indexJoins(indexed)
 		pruneRanked(indexed)
 		foldBeforeSets(indexed)
+		markHiddenExpiries(indexed)
 	}
 
 	for _, r := range rules {

@@ -113,7 +113,8 @@ func (c *Call) IsFarBehind(t int64) bool {
 // record that renews the key, which would otherwise expire too soon. It is then limited to the event
 // time of the slowest partition (watermarkAt), and to the record's own time if the record was behind
 // the watermark. For a record that has stopped waiting before its time was settled (released),
-// earlier records may still come, so the result is also limited to Front.Settled.
+// earlier records may still come, so the result is also limited to Front.Settled. The same holds if no
+// record waits at all (pace.Step.ExpiryHidden).
 func (c *Call) Elapsed(t int64) int64 {
 	if written, known := c.op.kafkaPosition(c.cause); known {
 		t = min(t, c.op.watermarkAt(written, c.Time))
@@ -121,7 +122,7 @@ func (c *Call) Elapsed(t int64) int64 {
 			t = min(t, own)
 		}
 	}
-	if c.released {
+	if c.released || c.op.ctx.Pace.ExpiryHidden {
 		t = min(t, max(c.op.watermark.Front.Settled, record.Beginning))
 	}
 	return c.Aged(t)

@@ -106,6 +106,7 @@ func (b *backlog) admit(c *Call, r *record.Record) (now bool, err error) {
 //   - A record from the future counts at the time of the records around it. If that time is not
 //     known yet, the record waits.
 //   - A record without a time, or before Front.Settled, has no earlier record to wait for.
+//   - No record waits for the expiry of a key if no result shows that.
 //   - A record of a backlog waits, unless its order does not matter.
 //   - A live record waits if its key seems expired but may still be renewed.
 //
@@ -123,6 +124,8 @@ func (b *backlog) admitByTime(c *Call, r *record.Record) (now bool, err error) {
 	case place == unplaced:
 		return false, b.push(r, place)
 	case undated, place < front.Settled:
+	case b.op.ctx.Pace.ExpiryHidden:
+		b.live.accepts(place, front) // notes the time, with which a record from the future is compared
 	case !b.live.accepts(place, front):
 		if free, err := b.needsNoOrder(c); err != nil {
 			return false, err

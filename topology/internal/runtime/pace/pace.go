@@ -79,6 +79,9 @@ type Step struct {
 	// is then part of the results, so the step adds no safety margin to it. The step also keeps its
 	// front from passing its next timer, so that later steps wait for the final rows.
 	Finalizes bool
+	// ExpiryHidden is true for an aggregate if no result of the job depends on when its groups start
+	// again. No record then waits, and a group continues as long as its expiry is open.
+	ExpiryHidden bool
 	// WithoutKafka is true if the records come from files or a test, and so have no time of arrival.
 	// A TTL then counts only the times of the records, even with BothTimes.
 	WithoutKafka bool
