@@ -51,7 +51,7 @@ func (d *document) formOf(p *lower.Pipeline, whole topology.Spec) *topology.Scri
 	return &topology.ScriptForm{
 		Written: d.specOf(d.script.pipeline), Other: spec,
 		Preferred: p.Preferred, MovesOn: p.MovesOn, LookupsToOrder: p.LookupsToOrder, FactJoins: p.FactJoins,
-		Declined: p.Declined,
+		Declined: p.Declined, ReorderingLookups: p.ReorderingLookups,
 	}
 }
 

@@ -69,7 +69,8 @@ func arrivalUseOfOutput(out *relation.Output) *arrivalUse {
 		return nil
 	}
 
-	use := &arrivalUse{r.Pos, "the row that " + t.Name + " keeps for a key", r.Query.Input, out.Key, out.Replaces()}
+	subject := "the row that " + t.Name + " keeps for a key"
+	use := &arrivalUse{r.Pos, subject, r.Query.Input, out.Key, comparesPositions(out)}
 	if path := use.keyPath(); path.partitioned && path.direct && path.origin.Table == nil {
 		return nil
 	}

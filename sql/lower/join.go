@@ -64,6 +64,9 @@ func (l *lowering) join(r *relation.Relation) stream {
 	if needsOrder {
 		l.LookupsToOrder = append(l.LookupsToOrder, o.key.Value)
 	}
+	if slices.Contains(l.reordering, r) {
+		l.ReorderingLookups = append(l.ReorderingLookups, o.key.Value)
+	}
 	if !j.Broadcast {
 		o.setExpr("key", j.Left.Key, l.guards.OfKey(r, j.Left)...)
 	}

@@ -16,13 +16,14 @@ import (
 // The optimizer's rule key_lookup still finds each row by its key.
 
 // lookupsToOrder returns the lookups that would reorder the records of a key declared with
-// 'key.fields', although a result depends on their order.
-func lookupsToOrder(o Options) (lookups []*relation.Relation) {
+// 'key.fields', although a result depends on their order. harmful has those behind which some result
+// does not compare positions.
+func lookupsToOrder(o Options) (lookups, harmful []*relation.Relation) {
 	// No lookup has to keep the order in a local run, or if the script sets 'weir.order' to 'time' or
 	// 'arrival' (hasChosenOrder). But lowerJob also needs the second form of a script with 'arrival'
 	// (AcceptsArrival), and asks for it with o.InKeyOrder. That setting is then disregarded.
 	if o.hasChosenOrder() && (!o.InKeyOrder || !o.Script.Session.AcceptsArrival) {
-		return nil
+		return nil, nil
 	}
 
 	var uses []*arrivalUse
@@ -39,18 +40,26 @@ func lookupsToOrder(o Options) (lookups []*relation.Relation) {
 	}
 
 	for _, u := range uses {
-		// If the records of a key start in one partition or subtask, only the lookups that scatter
-		// them over several subtasks can break their order. See keyPath.
-		if path := u.keyPath(); path.partitioned {
-			lookups = append(lookups, path.scattering...)
-			continue
+		lookups = append(lookups, u.scatteringLookups()...)
+		if !u.isOrderedByPositions() {
+			harmful = append(harmful, u.scatteringLookups()...)
 		}
-		// Keeping the order in a lookup helps only if the key starts in one partition, and no other
-		// step on the way distributes the records by another key.
-		for _, route := range u.routes() {
-			if route.declared && route.regrouping == nil {
-				lookups = append(lookups, route.scattering...)
-			}
+	}
+	return lookups, harmful
+}
+
+// scatteringLookups returns the lookups that alone keep the records of a key from reaching u in order.
+func (u *arrivalUse) scatteringLookups() (lookups []*relation.Relation) {
+	// If the records of a key start in one partition or subtask, only the lookups that scatter
+	// them over several subtasks can break their order. See keyPath.
+	if path := u.keyPath(); path.partitioned {
+		return path.scattering
+	}
+	// Keeping the order in a lookup helps only if the key starts in one partition, and no other
+	// step on the way distributes the records by another key.
+	for _, route := range u.routes() {
+		if route.declared && route.regrouping == nil {
+			lookups = append(lookups, route.scattering...)
 		}
 	}
 	return lookups
@@ -62,7 +71,7 @@ func lookupsToOrder(o Options) (lookups []*relation.Relation) {
 // Query.
 func keyedUseOf(out *relation.Output) *arrivalUse {
 	if r := out.Relation; out.Key != nil && !r.Updating && r.Query.Group == nil {
-		return &arrivalUse{input: r.Query.Input, key: out.Key}
+		return &arrivalUse{input: r.Query.Input, key: out.Key, comparesPositions: comparesPositions(out)}
 	}
 	return nil
 }
@@ -78,7 +87,10 @@ func lowerJob(o Options, report *syntax.Report) *Pipeline {
 	p := Lower(o, report)
 	o.InKeyOrder = true
 	// There is no second form if no lookup needs it, even with the setting 'arrival' disregarded.
-	if p == nil || p.LookupsToOrder == nil && (!o.Script.Session.AcceptsArrival || lookupsToOrder(o) == nil) {
+	if p == nil || p.LookupsToOrder == nil && !o.Script.Session.AcceptsArrival {
+		return p
+	}
+	if lookups, _ := lookupsToOrder(o); p.LookupsToOrder == nil && lookups == nil {
 		return p
 	}
 

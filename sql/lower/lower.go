@@ -94,6 +94,8 @@ type Pipeline struct {
 	// LookupsToOrder names the lookups that would reorder the records of a key declared with
 	// 'key.fields', although a result depends on that order; see key_order.go.
 	LookupsToOrder []string
+	// ReorderingLookups has those of them that can change a result, because no positions decide it.
+	ReorderingLookups []string
 	// InKeyOrder is the same job with Options.InKeyOrder, or nil.
 	InKeyOrder *Pipeline
 	// Declined is true in an InKeyOrder form of a script that accepts the order of arrival. The
@@ -179,7 +181,8 @@ type lowering struct {
 	// unbatched has the relations that must not use mini-batches; see minibatch.go.
 	unbatched []*relation.Relation
 	// toOrder has the lookups that must keep the order of a declared key; see key_order.go.
-	toOrder []*relation.Relation
+	// reordering has those of them that Pipeline.ReorderingLookups names.
+	toOrder, reordering []*relation.Relation
 	// stateOf has the last operator with state of each relation.
 	stateOf map[*relation.Relation]string
 	// expiry tells which state has a TTL (ttl.go), demand which columns are read (demand.go), and
@@ -220,7 +223,7 @@ func Lower(o Options, report *syntax.Report) *Pipeline {
 	l.expiry = newExpiry(o.Outputs, o.Script.Session)
 	l.chooseEventTime()
 	l.unbatched = l.readStepByStep()
-	l.toOrder = lookupsToOrder(o)
+	l.toOrder, l.reordering = lookupsToOrder(o)
 	l.demand = newDemand(o.Outputs, l.timed)
 	l.guards = analysis.NewGuards(l.demand.readers)
 	l.root.set("version", "1")

@@ -129,12 +129,14 @@ func TestARunningLookupChangesItsFormOnRequest(t *testing.T) {
 	forParcelScripts(t, func(t *testing.T, script string) {
 		j := startParcels(t, acceptsArrival+script, 3)
 		j.commit(parcelScans(0))
+		// Positions decide all other results.
+		needsOrder := strings.Contains(script, "INTO appended") || strings.Contains(script, "PROCTIME() ASC")
 		for _, edit := range []struct {
 			setting        string
 			ordered, warns bool
 			steps          []int
 		}{
-			{"", false, true, []int{1}},
+			{"", false, needsOrder, []int{1}},
 			{asksForKeyOrder, true, false, []int{2, 3, 4}},
 			{"", true, false, []int{5, 6, 7}},
 			{acceptsArrival, false, false, []int{8}},
@@ -254,5 +256,19 @@ func TestAskingForTheOrderIsNoChangeOfTheResults(t *testing.T) {
 	grouped := parcelScript(parcelLookups[0], parcelStatements[2])
 	if !warns(t, grouped, strings.Replace(grouped, "GROUP BY", "WHERE step > 1 GROUP BY", 1)) {
 		t.Error("a new filter has no warning")
+	}
+}
+
+func TestALookupThatPositionsMakeHarmlessHasNoWarning(t *testing.T) {
+	for i, statement := range parcelStatements {
+		script := parcelScript(parcelLookups[0], statement)
+		running := topology.KeyOrderNotes(load(t, "job.sql", script).Graph)
+		c, err := config.ParseWith("job.sql", []byte(rulesOff+script), nil)
+		must(t, err)
+
+		want := i == 0 || i == 3 // the appends and the first rows
+		if running != nil != want || strings.Contains(fmt.Sprint(c.Warnings), "this lookup can reorder") != want {
+			t.Errorf("%s has the notes %v, and without rules the warnings %v", statement, running, c.Warnings)
+		}
 	}
 }

@@ -23,7 +23,11 @@ func (p eventPipeline) load(t *testing.T) offline.Options {
 }
 
 func (p eventPipeline) start(t *testing.T, seed uint64) *eventJob {
-	o, random := p.load(t), rand.New(rand.NewPCG(seed, 0))
+	return startEventPipeline(t, p.load(t), seed)
+}
+
+func startEventPipeline(t *testing.T, o offline.Options, seed uint64) *eventJob {
+	random := rand.New(rand.NewPCG(seed, 0))
 	o.Partitions, o.Random = topology.Partitions{"a": eventPartitions, "kept": 1 + random.IntN(4)}, random
 	o.Subtasks, o.Unaligned, o.Groups = 3, random.IntN(2) == 0, 12
 	job, err := offline.Start(o)
@@ -146,6 +150,64 @@ func TestAnUpsertTableThatSpreadsItsKeysComparesNoPositions(t *testing.T) {
 		g := load(t, "job.sql", setting+keepsAnHour+spread.Replace(upsertByEvent.script())).Graph
 		if steps := topology.PositionSteps(g); len(steps) > 0 {
 			t.Errorf("%s: got the steps %q", setting, steps)
+		}
+	}
+}
+
+// Each event goes to one of two topics, in which its parcel then has a row of its own.
+func TestTheOrderOfAPartitionDecidesInEachTopicOfASink(t *testing.T) {
+	script := strings.NewReplacer(
+		"kept (k INT PRIMARY KEY, n INT)", "kept (k INT PRIMARY KEY, n INT, topic STRING METADATA)",
+		"'topic' = 'kept'", "'topic' = 'kept;others'",
+		"SELECT id, n FROM", "SELECT id, n, IF(depot = 4, 'others', 'kept') FROM",
+	).Replace(keepsAnHour + upsertByEvent.script())
+	for seed := range uint64(6) {
+		j := startEvents(t, script, rand.New(rand.NewPCG(seed, 0)))
+		for range 3 {
+			j.send(40)
+			j.crash()
+		}
+		if wrong := j.wrongRows(eventChain{steps: []eventStep{byEvent, filtered}, pick: eventPicks["upsert"]}); wrong != nil {
+			t.Fatalf("seed %d: %q", seed, wrong)
+		}
+	}
+}
+
+// The join needs the versions of the table in the order of time, and the sink gets them at once.
+func TestTheOrderOfAPartitionDecidesInATableWithASortedCopy(t *testing.T) {
+	const timed = `{topic: %s, format: json, on_late: drop, time: {from: timestamp, disorder: 5m, order: on_demand}}`
+	text := fmt.Sprintf(`{version: 1, job: j, sources: {s: %s, asked: %s}, operators: {
+        once: {from: s, key: event, deduplicate: {within: forever}, order: arrival},
+        rows: {from: once, key: id, map: {k: id, n: n}, table: true},
+        joined: {from: asked, key: id, join: {with: rows, at: as_of, select: {n: right.n}}}},
+      sinks: {kept: {from: rows, topic: kept}, other: {from: joined, topic: other}}}`,
+		fmt.Sprintf(timed, "a"), fmt.Sprintf(timed, "b"))
+
+	for seed := range uint64(3) {
+		j := startEventPipeline(t, load(t, "job.yaml", text), seed)
+		if !slices.ContainsFunc(j.Plan().Steps, func(st topology.Step) bool { return st.Name == "rows.rows.sorted" }) {
+			t.Fatal("the table has no sorted copy")
+		}
+		j.send(100)
+		j.crash()
+		if wrong := j.wrongRows(upsertByEvent); wrong != nil {
+			t.Fatalf("seed %d: %q", seed, wrong)
+		}
+	}
+}
+
+// A parcel has at most one first row, because its events lie close together.
+func TestAFirstRowReplacesNoLaterRowOfAnotherStatement(t *testing.T) {
+	chain := eventChain{steps: []eventStep{byEvent}, pick: eventPick{query: `SELECT k, n FROM
+		(SELECT KEY AS k, n FROM @ WHERE MOD(event, 24) = 0)
+		QUALIFY ROW_NUMBER() OVER (PARTITION BY k ORDER BY PROCTIME()) = 1;
+		INSERT INTO kept SELECT KEY, n FROM @ WHERE MOD(event, 24) <> 0`}}
+	for seed := range uint64(6) {
+		j := startEvents(t, keepsForever+chain.script(), rand.New(rand.NewPCG(seed, 0)))
+		j.send(200)
+		j.crash()
+		if wrong := j.wrongRows(chain); wrong != nil {
+			t.Fatalf("seed %d: %q", seed, wrong)
 		}
 	}
 }

@@ -33,7 +33,8 @@ import (
 // ../doc.go defines "lookup".
 
 // offerKeyOrder sets Graph.InKeyOrder if the script has a second form. Each lookup that differs in
-// that form (LookupsToOrder) gets a note for weir plan, or a warning if the form is unusable.
+// that form (LookupsToOrder) gets a note for weir plan, or a warning if the form is unusable and
+// the order matters.
 func (c *compilation) offerKeyOrder() {
 	g, form := c.graph, c.spec.InKeyOrder
 	if form == nil {
@@ -52,6 +53,9 @@ func (c *compilation) offerKeyOrder() {
 			g.Explanation.Rules = append(g.Explanation.Rules, dag.Note{
 				Rule: "order_lookup", Node: name, Did: "keeps the order of each Kafka key, if it starts empty",
 			})
+			continue
+		}
+		if !slices.Contains(form.ReorderingLookups, name) {
 			continue
 		}
 		g.Warnings = append(g.Warnings, written.Fault{
@@ -87,6 +91,6 @@ func (c *compilation) compileInKeyOrder(form *written.Form) *dag.Graph {
 	// With SET 'weir.order' = 'key', the form is Preferred: even a job that has state switches to it.
 	// Unordered points back to the graph of the script as it is written.
 	other.OrderedLookups, other.Preferred, other.Declined = form.LookupsToOrder, form.Preferred, form.Declined
-	other.Unordered = c.graph
+	other.Unordered, other.ReorderingLookups = c.graph, form.ReorderingLookups
 	return other
 }

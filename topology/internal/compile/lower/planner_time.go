@@ -106,7 +106,10 @@ func (p *planner) results(o *dag.OperatorNode, s *stream) *stream {
 		}
 		s = p.append(s, st)
 	}
-	s = p.dropOvertaken(reorder.TableStep(o), p.indexRows(o, s))
+	s = p.indexRows(o, s)
+	if o.Pace.Copied == p.graph.Operator(o.Name).Pace.Copied { // a sorted copy goes by time
+		s = p.dropOvertaken(reorder.TableStep(o), s)
+	}
 	if sequence := o.NeededSequence(); sequence != nil {
 		// The stage is needed only if a later step sorts its results, so those always need stamps.
 		s = p.stage(o.Name, sequence, s, dag.ValidateNone, true)

@@ -6,6 +6,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/check"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
+	"github.com/weirstream/weir/topology/internal/compile/reorder"
 	"github.com/weirstream/weir/topology/internal/connect/topicroute"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -72,7 +73,8 @@ func (p *planner) routedSink(k *dag.SinkNode) {
 				Name: name + ".to." + topic, Role: dag.RoleTopic, Does: "take the records for " + topic,
 				New: check.SelectSide(uint8(side)),
 			}
-			p.write(st.Name, k.ForTopic(topic), &in, p.append(s, st))
+			selected := p.dropOvertaken(reorder.TopicStep(k, from, topic), p.append(s, st))
+			p.write(st.Name, k.ForTopic(topic), &in, selected)
 		}
 	}
 }

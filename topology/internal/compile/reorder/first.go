@@ -36,11 +36,33 @@ func (a *analysis) onlyReplaces(way []*dag.OperatorNode) bool {
 		if !slices.Contains(k.From, stream) {
 			continue
 		}
-		if len(k.From) > 1 || k.Route != nil || !a.upserts(k) || !a.hasKeyOf(way, k.Inputs[0].Key) {
+		if len(k.From) > 1 || k.Route != nil || !a.upserts(k) || a.meetsOtherSink(k) ||
+			!a.hasKeyOf(way, k.Inputs[0].Key) {
 			return false
 		}
 	}
 	return true
+}
+
+// meetsOtherSink reports whether another sink writes the topic of k, from a topic that k reads too. The
+// two then compare their positions, which a correction with its earlier position could not pass.
+func (a *analysis) meetsOtherSink(k *dag.SinkNode) bool {
+	own := a.topicsBefore(k)
+	for i := range a.graph.Sinks {
+		other := &a.graph.Sinks[i]
+		if other != k && other.Topic == k.Topic && mayShare(k) && own.sharesTopic(a.topicsBefore(other)) {
+			return true
+		}
+	}
+	return false
+}
+
+// topicsBefore returns a flow with the topics whose records cause those of k.
+func (a *analysis) topicsBefore(k *dag.SinkNode) (all flow) {
+	for _, source := range a.graph.Merged(k.From).Sources {
+		all = all.with(a.flows[source])
+	}
+	return all
 }
 
 // hasKeyOf reports whether two results of way[0] have the same key after all operators of way and a

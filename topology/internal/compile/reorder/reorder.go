@@ -99,7 +99,7 @@ func (a *analysis) addOperator(o *dag.OperatorNode) {
 		return
 	}
 	sortsRows := o.Out.Timed && !o.Pace.ImmediateRows
-	if out.single && !sortsRows && !o.Pace.Copied && !a.inOrder(o.Name, sameKey()) {
+	if out.single && !sortsRows && !a.inOrder(o.Name, sameKey()) {
 		a.addUpsert(TableStep(o), out, 0)
 	}
 	a.flows[o.Name] = flow{}

@@ -20,6 +20,9 @@ func SinkStep(k *dag.SinkNode, from string) string {
 	return "sink." + k.Name + ".positions"
 }
 
+// TopicStep returns the name of the step for one topic of a sink that chooses among several.
+func TopicStep(k *dag.SinkNode, from, topic string) string { return SinkStep(k, from) + ".to." + topic }
+
 // writers is one input of an upsert sink, or several whose records are compared with each other.
 type writers struct {
 	topic string
@@ -49,16 +52,34 @@ func (w writers) with(other writers) writers {
 	}
 }
 
-// findWriters returns the inputs of upserts whose records have positions. It leaves out a sink with
-// several topics, in which one key stands for several rows.
+// findWriters returns the inputs of upserts whose records have positions.
 func (a *analysis) findWriters() (all []writers) {
 	for i := range a.graph.Sinks {
 		k := &a.graph.Sinks[i]
 		for input, from := range k.From {
-			if a.upserts(k) && k.Route == nil && a.flows[from].single {
+			switch {
+			case !a.upserts(k) || !a.flows[from].single:
+			case k.Route == nil:
 				all = unite(all, a.writerOf(k, input))
+			default:
+				all = append(all, a.writersByTopic(k, input)...)
 			}
 		}
+	}
+	return all
+}
+
+// writersByTopic describes one input of a sink that chooses a topic for each record. A key stands for
+// a row in each topic, so each gets a step. The topics of a pattern are unknown here, and get none.
+// Neither do records that have left the key groups of their keys before the topics part.
+func (a *analysis) writersByTopic(k *dag.SinkNode, input int) (all []writers) {
+	if set := k.Inputs[input].Attributes; set != nil && set.Repartitions() {
+		return nil
+	}
+	for _, topic := range k.NamedTopics() {
+		w := a.writerOf(k, input)
+		w.topic, w.inputs, w.alone = topic, []string{TopicStep(k, k.From[input], topic)}, true
+		all = append(all, w)
 	}
 	return all
 }

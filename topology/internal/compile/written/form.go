@@ -35,6 +35,8 @@ type Form struct {
 	// written. The form in Spec.InKeyOrder runs them in a way that keeps that order. Package check
 	// discards the form unless it can do so for all of them.
 	LookupsToOrder []string
+	// ReorderingLookups has those of them that can change a result, because no positions decide it.
+	ReorderingLookups []string
 	// Declined is true in Spec.InKeyOrder if the script sets 'weir.order' = 'arrival', and so
 	// accepts that lookups reorder records. An instance then does not choose the form by itself. It
 	// still needs the form during a rolling restart, to work for a coordinator that runs it.
