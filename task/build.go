@@ -222,7 +222,7 @@ func buildStep(s *Subtask, i int, st topology.Step) (err error) {
 		KeyRetries: s.steps[i].keyRetries,
 		NoRetries:  s.opts.NoRetries,
 		Replays:    s.opts.Corrector != nil && s.opts.Cut != nil,
-		Tracer:     s.opts.Tracer,
+		Tracer:     s.opts.Tracer, AllowedDelay: s.opts.AllowedDelay,
 	}
 	ctx.DeadLetters = func(source int32) bool {
 		return st.RejectionFor(source, deadletter.FunctionError{}).Policy == topology.DeadLetter

@@ -3,6 +3,7 @@ package upgrade
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
@@ -10,9 +11,11 @@ import (
 	"github.com/weirstream/weir/internal/formats/allowance"
 	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/internal/report/damage"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/state/repair"
+	"github.com/weirstream/weir/topology"
 )
 
 // The right result of a query leaves late records out, because its WATERMARK says so. A replay
@@ -68,6 +71,41 @@ func (r *Rebuild) findRisksOfCountingLate() {
 				"records, or count some that its appended results already have", topic)
 		}
 	}
+}
+
+// findUncounted notes the upsert topics whose late records the user wants counted, although the plan
+// must keep their queries because input is gone. A temporal join is such a query even without known
+// damage, because it does not notice each version that it has missed.
+func (r *Rebuild) findUncounted(known damage.List) {
+	r.lateStays = nil
+	g := r.job.Settings.Graph
+	for _, d := range r.Decisions {
+		isChosen := r.options.CountLate > 0 && !slices.Contains(r.selection.Keep, d.Topic)
+		if !isChosen || d.Treatment != checkpoint.Kept || !topology.UseOf(g, d.Topic).Upserts {
+			continue
+		}
+
+		upstream := topology.StreamsBefore(g, d.Topic)
+		hasVersions := func(s topology.SourceNode) bool { return upstream[s.Name] && s.Demand.AsOf }
+		isLate := func(e damage.Entry) bool { return e.Kind == damage.Late && slices.Contains(e.Topics, d.Topic) }
+		if slices.ContainsFunc(known, isLate) || slices.ContainsFunc(g.Sources, hasVersions) {
+			r.lateStays = append(r.lateStays, d)
+		}
+	}
+}
+
+// checkCountsLate refuses a rebuild that would succeed, and leave the late records of a topic out.
+func (r *Rebuild) checkCountsLate() error {
+	if len(r.lateStays) == 0 {
+		return nil
+	}
+
+	d := r.lateStays[0]
+	text := "nothing is changed, because --count-late cannot correct topic " + d.Topic + ": " + d.Reason
+	if len(r.Upserts) > 0 {
+		text += "; to correct only the other topics, name them with --also " + strings.Join(r.Upserts, ",")
+	}
+	return &RefusedError{text + "; weir acknowledge accepts the damage of rows that stay as they are"}
 }
 
 // countsLate reports whether a stored request counts the late records that the user asks for.

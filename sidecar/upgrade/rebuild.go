@@ -135,6 +135,8 @@ type Rebuild struct {
 	shared    []string
 	// late describes the records that the replay of a dry run has left out.
 	late ahead.Late
+	// lateStays has the decisions that keep --count-late from correcting a topic.
+	lateStays []Decision
 	// loss is nil unless this command has made a substitute for the last checkpoint.
 	loss *loss
 }
@@ -200,6 +202,7 @@ func (r *Rebuild) plan(ctx context.Context, last *checkpoint.Manifest) error {
 	r.InJob = r.whyInJob(plan, last)
 	r.findRisks(plan)
 	r.findRisksOfCountingLate()
+	r.findUncounted(last.Damage)
 	if r.loss != nil {
 		if err := r.findRisksOfLoss(ctx, last); err != nil {
 			return err

@@ -52,7 +52,7 @@ func (r *Rebuild) CheckConsent() error {
 	if r.options.Verify {
 		return errOnlyVerifies
 	}
-	if err := cmp.Or(r.checkRecreated(), r.checkEffect()); err != nil {
+	if err := cmp.Or(r.checkRecreated(), r.checkCountsLate(), r.checkEffect()); err != nil {
 		return err
 	}
 

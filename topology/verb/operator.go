@@ -185,6 +185,9 @@ type Context struct {
 	NoRetries bool
 	// Replays is true while a rebuild or a rollback reads the input again.
 	Replays bool
+	// AllowedDelay is the delay of the watermarks for the records that weir rebuild --count-late has
+	// counted, or 0. Those can be so far out of order.
+	AllowedDelay time.Duration
 	// Tracer records the calls of the built-in verbs. It is nil if tracing is off.
 	Tracer *tracing.Tracer
 	// Notices counts what the built-in verbs drop or cut. It may be nil.

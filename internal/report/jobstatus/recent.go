@@ -18,7 +18,7 @@ type Recent struct {
 	// RunningSeconds is how long the attempt has been running, without its restore.
 	RunningSeconds float64 `json:"running_seconds"`
 	// Records counts the records that were late, dropped, rejected or otherwise noted (see Notice)
-	// in the last five minutes, over all attempts.
+	// in the last five minutes, over all attempts. Late records count only in their own attempt.
 	Records []RecordCount `json:"records,omitempty"`
 	// Stalls lists the operators whose watermarks have stopped following the input.
 	Stalls []Stall `json:"stalls,omitempty"`

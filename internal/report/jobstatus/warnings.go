@@ -11,6 +11,9 @@ import (
 	"github.com/weirstream/weir/internal/report/verification"
 )
 
+// maxWarningBytes limits the warning in a verdict. It leaves room for the cause and the whole advice.
+const maxWarningBytes = 1000
+
 // firstWarning finds what deserves a look in a job that passes all health checks.
 func firstWarning(s *Status) *Diagnosis {
 	if d := cmp.Or(overdueCheckpoint(s), serviceOfIdleMember(s)); d != nil {
@@ -22,7 +25,7 @@ func firstWarning(s *Status) *Diagnosis {
 		return nil
 	}
 
-	d := &Diagnosis{Level: Degraded, Text: quoted(texts[0])}
+	d := &Diagnosis{Level: Degraded, Text: quotedUpTo(texts[0], maxWarningBytes)}
 	if len(texts) > 1 {
 		d.Text += fmt.Sprintf(" The job has %s.", counted(int64(len(texts)-1), "more warning"))
 	}

@@ -39,6 +39,7 @@ func TestALateBacklogIsCounted(t *testing.T) {
 				u.awaitRows("totals", counted)
 				u.run("weir verify job.sql")
 				u.awaitOwnCommit()
+				u.awaitStatus("is healthy")
 				u.restart()
 				u.awaitStatus("is healthy")
 

@@ -57,6 +57,60 @@ func TestARebuildCountsADelayedVersion(t *testing.T) {
 	})
 }
 
+func TestAVersionThatWasMissedBeforeARestartIsDamage(t *testing.T) {
+	asUser(t, func(u *user) {
+		u.sumRates("compact")
+		u.rateAt(10, "ann", 1)
+		u.rateAt(200, "bob", 7)
+		u.keyedOrdersAt(20, 100, 500)
+		u.job = u.start(runJob)
+		u.awaitRows("totals", map[string]int{"ann": 1 + 1})
+
+		u.restart()
+		u.rateAt(50, "ann", 10)
+		u.rateAt(400, "bob", 8)
+		u.awaitDamage(missedVersions)
+	})
+}
+
+// The second query has all its input, so the rebuild would have an effect.
+func TestARebuildRefusesToLeaveADelayedVersionOut(t *testing.T) {
+	asUser(t, func(u *user) {
+		u.sumRates("compact")
+		u.kafka.CreateExactTopic("counts", 1, "cleanup.policy=compact")
+		u.edit("INSERT", "CREATE TABLE counts WITH ('topic' = 'counts') LIKE totals;\n"+
+			"INSERT INTO counts SELECT customer, COUNT(*) FROM orders GROUP BY customer;\nINSERT")
+		u.delayARate()
+		u.awaitDamage(missedVersions)
+
+		const command = "weir rebuild job.sql --count-late=5m "
+		u.refused(command+"--also all --yes").says("cannot correct topic totals", "topic rates is compacted")
+		others := u.refused(command + "--yes").find(`name them with (--also \w+)`)
+		u.repair(command + others)
+		u.awaitDamage(missedVersions)
+		u.acknowledge()
+	})
+}
+
+// The rate of 10 has the earlier time and the later offset, so it is the last one of ann.
+func TestARebuildThatCountsLateVersionsKeepsTheirOrder(t *testing.T) {
+	asUser(t, func(u *user) {
+		u.sumRates("delete")
+		u.edit("'topic' = 'rates'", "'topic' = 'rates', 'weir.time.versions' = 'offset'")
+		u.rateAt(10, "ann", 1)
+		u.rateAt(150, "ann", 5)
+		u.rateAt(200, "bob", 7)
+		u.rateAt(50, "ann", 10)
+		u.rateAt(400, "bob", 8)
+		u.keyedOrdersAt(100, 300, 500)
+		u.job = u.start(runJob)
+		u.awaitRows("totals", map[string]int{"ann": 1 + 10})
+
+		u.repair("weir rebuild job.sql --count-late=5m")
+		u.awaitRows("totals", map[string]int{"ann": 10 + 10})
+	})
+}
+
 func TestADelayedVersionInACompactedTopicIsDamage(t *testing.T) {
 	testrun.Slow(t)
 	for _, orders := range []string{"stream", "table"} {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/report/jobstatus"
+	"github.com/weirstream/weir/internal/report/notice"
 )
 
 // The job counts dropped and rejected records since the start of the attempt, but the verdict on
@@ -33,10 +34,14 @@ type burst struct {
 	count       int64
 }
 
-// restart prepares for totals that begin at zero again.
+// restart prepares for totals that begin at zero again. It forgets late records, because the new
+// attempt may belong to a rebuild that counts them. If it does not, they remain as known damage.
 func (r *recentRecords) restart() {
 	for _, c := range r.counters {
 		c.total = 0
+		if c.cause == notice.Late.String() || c.cause == notice.LateDropped.String() {
+			c.bursts = nil
+		}
 	}
 }
 

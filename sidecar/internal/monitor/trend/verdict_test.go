@@ -156,7 +156,7 @@ func TestDroppedRecordsCountForFiveMinutes(t *testing.T) {
 	drops := map[string]step{"rejected": func(s *jobstatus.Status) {
 		s.Deliveries = []jobstatus.Delivery{{Sink: "db", Rejected: 90}, {Sink: "db", Rejected: 9}}
 	}}
-	for _, cause := range []string{"late", "late_dropped", "delayed_dropped", "dropped", "dead_letter", "match_cut"} {
+	for _, cause := range []string{"delayed_dropped", "dropped", "dead_letter", "match_cut"} {
 		drops[cause] = counts(cause, 99)
 	}
 
@@ -168,6 +168,18 @@ func TestDroppedRecordsCountForFiveMinutes(t *testing.T) {
 			j.expect(jobstatus.VerdictDropping, "198 records")
 			j.run(jobstatus.Recently-time.Second, commits)
 			j.expect(jobstatus.VerdictDropping, " 99 records")
+			j.run(time.Second, commits)
+			j.expect(jobstatus.VerdictHealthy, "")
+		})
+	}
+	for _, cause := range []string{"late", "late_dropped"} {
+		inBubble(t, cause, func(j *fakeJob) {
+			j.run(time.Minute, commits, counts(cause, 99))
+			j.expect(jobstatus.VerdictDropping, "99 records")
+			j.run(time.Second, restarts, commits, counts(cause, 7))
+			j.expect(jobstatus.VerdictDropping, " 7 records")
+			j.run(jobstatus.Recently-time.Second, commits)
+			j.expect(jobstatus.VerdictDropping, " 7 records")
 			j.run(time.Second, commits)
 			j.expect(jobstatus.VerdictHealthy, "")
 		})

@@ -101,6 +101,8 @@ type OperatorContext struct {
 	Notices   *notice.Counters
 	// Replays is true while a rebuild or a rollback reads the input again.
 	Replays bool
+	// AllowedDelay goes to verb.Context.
+	AllowedDelay time.Duration
 	// KeyRetries reports the keys that wait for a retry. Failing delays the error for a row of a
 	// table until the next checkpoint, so that an update of the row can still cancel it. Both may be
 	// nil.

@@ -100,9 +100,9 @@ func (ctx *OperatorContext) verbContext(kind string, specs []verb.TableSpec, f *
 		Immediate: ctx.setup.Immediate, NetColumns: ctx.setup.NetColumns, Pace: paced, Replays: ctx.Replays,
 		Validator: func() *step.Validator { return ctx.setup.validator(f) },
 		Program:   ctx.setup.program,
-		Positions: ctx.setup.Positions,
-		Group:     func(r *record.Record) record.KeyGroup { return EnsureGroup(r, ctx.Groups) },
-		Table:     func(name string) (verb.Table, error) { return ctx.openTable(kind, specs, name) },
+		Positions: ctx.setup.Positions, AllowedDelay: ctx.AllowedDelay,
+		Group: func(r *record.Record) record.KeyGroup { return EnsureGroup(r, ctx.Groups) },
+		Table: func(name string) (verb.Table, error) { return ctx.openTable(kind, specs, name) },
 	}
 }
 

@@ -92,6 +92,9 @@ func (c *Call) Ended() (greatest int64, ended bool) {
 	return w.Greatest, c.op.opts.Ordered && w.Time == record.EndOfTime
 }
 
+// HasPast reports whether an Ordered operator has had records before this attempt.
+func (c *Call) HasPast() bool { return c.op.hasPast }
+
 // Pass emits the record of the call with another value, and with its own due time.
 func (c *Call) Pass(value []byte) { c.emit(c.cause, value, c.cause.Timestamp, c.cause.Due()) }
 

@@ -137,6 +137,8 @@ type Operator struct {
 	passed int64
 	// raised is the greatest due time that floor may have given a record, or 0.
 	raised int64
+	// hasPast is true if the queue had taken records before this attempt.
+	hasPast bool
 	// lastDue is a time after which no buffered record is due.
 	lastDue int64
 	// out holds the results of the current batch, and outBytes is their size.
@@ -173,6 +175,7 @@ func New(ctx *verb.Context, opts Options, h Handler) (*Operator, error) {
 	o.lastDue = record.NoTime
 	if err == nil && o.queue.Sequenced() {
 		o.lastDue = record.EndOfTime // the times of restored records are unknown
+		o.hasPast = true
 	}
 	// ctx.Immediate asks for records on arrival, so it turns Ordered into Arrival. An operator that
 	// is not Ordered also needs Arrival if its queue may have records (Sequenced), as from before

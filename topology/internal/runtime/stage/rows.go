@@ -315,6 +315,7 @@ func NewSourceRows(ctx *verb.Context, o SourceOptions) (verb.Operator, error) {
 	if h.disorder, err = greatestDisorder(ctx, o.Disorder.Milliseconds()); err != nil {
 		return nil, err
 	}
+	h.disorder = max(h.disorder, ctx.AllowedDelay.Milliseconds())
 	if h.kept, err = openKeptDeletions(ctx); err != nil {
 		return nil, err
 	}

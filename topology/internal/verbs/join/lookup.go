@@ -62,7 +62,7 @@ func (h *lookupJoin) Record(c *keyed.Call, r *record.Record) error {
 		keyless.Key, result = nil, &keyless
 	} else if !e.nullPart {
 		if h.Kind == asOf {
-			h.lookedUp.set(c.Key, c.Time)
+			h.lookedUp.note(c, c.Time)
 		}
 		if pair[verb.Right], err = h.find(c, r); err != nil {
 			return err

@@ -19,35 +19,57 @@ const maxLookedUpKeys = 1 << 15
 
 // lookedUp has those times by the hash of the key, for the most recent keys of one attempt. They are
 // only in memory, because storing them would add a write to each lookup.
-type lookedUp struct{ newer, older map[uint64]int64 }
+type lookedUp struct {
+	newer, older map[uint64]int64
+	// forgotten is a time that no other lookup was after, or record.NoTime if there was none.
+	forgotten int64
+}
 
-// set notes a lookup for the time t, which must not be before the last one of its key.
-func (l *lookedUp) set(key []byte, t int64) {
-	if l.newer == nil || len(l.newer) >= maxLookedUpKeys {
+// begin must be called before each use. An earlier attempt has made its lookups before the first call.
+func (l *lookedUp) begin(c *keyed.Call) {
+	if l.newer != nil {
+		return
+	}
+	l.newer, l.older, l.forgotten = map[uint64]int64{}, map[uint64]int64{}, record.NoTime
+	if c.HasPast() {
+		l.forgotten = c.Time
+	}
+}
+
+// note remembers a lookup of the call's key for the time t.
+func (l *lookedUp) note(c *keyed.Call, t int64) {
+	l.begin(c)
+	l.add(xxhash.Sum64(c.Key), t)
+}
+
+func (l *lookedUp) add(hash uint64, t int64) {
+	if len(l.newer) >= maxLookedUpKeys {
+		for _, last := range l.older {
+			l.forgotten = max(l.forgotten, last)
+		}
 		l.newer, l.older = l.older, l.newer
 		clear(l.newer)
 	}
-	if l.newer == nil {
-		l.newer = map[uint64]int64{}
+	if last, found := l.newer[hash]; !found || last < t {
+		l.newer[hash] = t
 	}
-	l.newer[xxhash.Sum64(key)] = t
 }
 
-// since reports whether the key is known to have been looked up for the time t or a later one.
-func (l *lookedUp) since(key []byte, t int64) bool {
-	hash := xxhash.Sum64(key)
-	last, found := l.newer[hash]
-	if !found {
-		last, found = l.older[hash]
+// since reports whether a key may have been looked up for the time t or a later one.
+func (l *lookedUp) since(hash uint64, t int64) bool {
+	has := func(times map[uint64]int64) bool {
+		last, found := times[hash]
+		return found && last >= t
 	}
-	return found && last >= t
+	return l.forgotten >= t || has(l.newer) || has(l.older)
 }
 
-// watchVersion reports the change r of the table if a lookup has missed it. row is the new row, and
+// watchVersion reports the change r of the table if a lookup may have missed it. row is the new row, and
 // former returns the one that it replaces.
 func (o *output) watchVersion(c *keyed.Call, r *record.Record, row []byte, former func() ([]byte, error)) error {
+	o.lookedUp.begin(c)
 	meant, delayed := stage.MeantTime(r)
-	if !delayed || !o.lookedUp.since(c.Key, meant) {
+	if !delayed || !o.lookedUp.since(xxhash.Sum64(c.Key), meant) {
 		return nil
 	}
 

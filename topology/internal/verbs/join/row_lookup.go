@@ -245,8 +245,8 @@ func (h *versionLookup) lookUp(c *keyed.Call, r *record.Record, e *envelope, tim
 		if err := c.SetTimer(time, append([]byte{rowIsDue}, e.key...)); err != nil {
 			return err
 		}
-	} else if !h.lookedUp.since(c.Key, time) {
-		h.lookedUp.set(c.Key, time)
+	} else {
+		h.lookedUp.note(c, time)
 	}
 
 	if err := h.save(c, l); err != nil {
