@@ -22,7 +22,7 @@ A notice does not affect the [verdict](../operate/monitoring.md#the-verdict) if 
 A notice about a mistake in the job lasts. Any other notice affects the verdict for five minutes after its last record.
 
 Each heading below is a value of the label ´cause´ in the [metrics](metrics.md). Its text is the message that Weir prints, here for
-3 records of the table ´orders´ or the query ´totals´.
+3 records of the table ´orders´ or the query ´totals´. For a pipeline in YAML, it names the keys of that file instead.
 `
 
 const delaysIntroduction = `
@@ -96,42 +96,49 @@ var noticeRemarks = map[notice.Cause]string{
 		"sink's key.",
 }
 
-var noticeEffects = map[notice.Effect]string{
-	notice.Intended: "A correct job does this too.",
-	notice.Passing:  "The job corrects this by itself.",
-	notice.Suspect:  "The results may not be what you expect.",
-	notice.Mistake:  "The job probably has a mistake.",
-	notice.Loss:     "Records are missing from the results.",
+// noticeEffects has the headings of the causes that are no delays, the most serious first.
+var noticeEffects = []struct {
+	effect  notice.Effect
+	heading string
+}{
+	{notice.Loss, "Records are missing from the results"},
+	{notice.Mistake, "The job probably has a mistake"},
+	{notice.Suspect, "The results may not be what you expect"},
+	{notice.Passing, "The job corrects this by itself"},
+	{notice.Intended, "A correct job does this too"},
 }
 
 // TestNoticeReference ends with LeftBeforeMatch, because the later causes only feed its message.
 func TestNoticeReference(t *testing.T) {
-	delays, others := delaysIntroduction, "\n## Other causes\n"
+	text, byEffect := noticesIntroduction+delaysIntroduction, map[notice.Effect]string{}
 	for cause := range notice.LeftBeforeMatch + 1 {
 		if cause.IsDelay() {
-			delays += noticeSection(t, cause)
+			text += noticeSection(t, cause)
 		} else {
-			others += noticeSection(t, cause)
+			byEffect[cause.Effect()] += noticeSection(t, cause)
 		}
 	}
-	checkGenerated(t, "docs/reference/notices.md", strings.ReplaceAll(noticesIntroduction+delays+others, "´", "`"))
+	for _, e := range noticeEffects {
+		text += "\n## " + e.heading + "\n" + byEffect[e.effect]
+		delete(byEffect, e.effect)
+	}
+	if len(byEffect) > 0 {
+		t.Errorf("noticeEffects has no heading for %v", byEffect)
+	}
+	checkGenerated(t, "docs/reference/notices.md", strings.ReplaceAll(text, "´", "`"))
 }
 
 func noticeSection(t *testing.T, cause notice.Cause) string {
-	inSQL, inYAML := noticeMessage(cause, true), noticeMessage(cause, false)
-	if inSQL+noticeRemarks[cause] == "" {
+	message := noticeMessage(cause)
+	if message+noticeRemarks[cause] == "" {
 		t.Errorf("%s has neither a message nor an entry in noticeRemarks", cause)
 	}
 
 	text := fmt.Sprintf("\n### %s\n\n", cause)
-	if inSQL != "" {
-		text += "> " + inSQL + "\n\n"
+	if message != "" {
+		text += "> " + message + "\n\n"
 	}
-	if inYAML != inSQL {
-		text += "For a pipeline in YAML:\n\n> " + inYAML + "\n\n"
-	}
-	summary := strings.TrimSpace(noticeEffects[cause.Effect()] + " " + noticeRemarks[cause])
-	return text + summary + " See " + linkWithTitle(t, noticePages[cause], cause) + ".\n"
+	return text + strings.TrimSpace(noticeRemarks[cause]+" See "+linkWithTitle(t, noticePages[cause], cause)) + ".\n"
 }
 
 // linkWithTitle returns a link from docs/reference whose text is the heading of the target.
@@ -143,22 +150,21 @@ func linkWithTitle(t *testing.T, target string, cause notice.Cause) string {
 	p := readPage(t, "docs/reference/"+file)
 	for _, line := range p.prose {
 		if m := heading.FindStringSubmatch(line); m != nil && anchorOf(m[1]) == anchor {
-			return fmt.Sprintf("[%s: %s](%s)", p.title(), m[1], target)
+			return fmt.Sprintf("[%s](%s)", m[1], target)
 		}
 	}
 	t.Fatalf("the section %s for %s does not exist", target, cause)
 	return ""
 }
 
-// noticeMessage returns the text of a cause in the status of a job with one source and one operator.
-func noticeMessage(cause notice.Cause, isSQL bool) string {
+// noticeMessage returns the text of a cause in the status of a SQL job with one source and one operator.
+func noticeMessage(cause notice.Cause) string {
 	node := "totals"
 	if cause.IsDelay() || slices.Contains(sourceCauses, cause) {
 		node = "orders"
 	}
-	operator := jobstatus.Operator{Operator: "totals", RecordsIn: 1000, Late: 3, Sources: []string{"orders"}}
-	if isSQL {
-		operator.Place = "totals"
+	operator := jobstatus.Operator{
+		Operator: "totals", Place: "totals", RecordsIn: 1000, Late: 3, Sources: []string{"orders"},
 	}
 
 	status := jobstatus.Status{
