@@ -36,7 +36,7 @@ func (l *lowering) keepPositions(sink section, out *relation.Output) {
 
 // comparesPositions reports whether out is an upsert whose topic is known when the script is compiled.
 func comparesPositions(out *relation.Output) bool {
-	return out.Target.Upsert && out.Replaces() && (out.Target.Choice == nil || out.Target.Choice.List != nil)
+	return out.Replaces() && (out.Target.Choice == nil || out.Target.Choice.List != nil)
 }
 
 // distributesByKey reports whether r passes single records of a stream through keyed state.
