@@ -20,6 +20,7 @@ var generatedKeys = strings.Fields(`
 	sources.NAME.time.invalid sources.NAME.time.order
 	operators.NAME.join.event_time operators.NAME.map_once operators.NAME.match.values
 	operators.NAME.lookup.prefilter operators.NAME.lookup.stand_in operators.NAME.lookup.unpadded
+	operators.NAME.to_changelog operators.NAME.op_codes operators.NAME.from_changelog
 	operators.NAME.top.latest operators.NAME.top.row_key operators.NAME.unnest_output operators.NAME.left_rest`)
 
 // isGenerated reports whether path is one of generatedKeys, or is below one.

@@ -51,7 +51,7 @@ func (s setOperation) check(name string, branches []*syntax.Select) *relation.Re
 	groups.ByKeys(s.Builder, r, &clause.Input{Relation: all}, keys, group)
 	r.Grows = s.grows(all.Union)
 	if len(r.Columns) > len(keys) {
-		return s.repeat(r)
+		return joins.Repeat(s.Builder, r)
 	}
 	return r
 }
@@ -124,27 +124,6 @@ func (s setOperation) occurrences(all *relation.Relation) *expr.Expr {
 	return s.Apply(at, "LEAST", counts...)
 }
 
-// repeat returns each row of counted as often as its last column says, without that column.
-func (s setOperation) repeat(counted *relation.Relation) *relation.Relation {
-	last := len(counted.Columns) - 1
-	u := &relation.Unnest{Alias: "copies", Collection: s.Apply(counted.Pos, "ROW_COPIES", counted.Columns[last].Read)}
-	parent := &clause.Input{Relation: counted, Names: clause.NewScope("", counted.Columns[:last])}
-	return s.selectFrom(joins.Expand(s.Builder, clause.Context{Name: counted.Name}, parent, u, nil))
-}
-
-// selectFrom returns all columns of in, which may be nil.
-func (s setOperation) selectFrom(in *clause.Input) *relation.Relation {
-	if in == nil {
-		return nil
-	}
-	r := &relation.Relation{
-		Name: in.Name + "-all", Pos: in.Pos, Facts: in.Facts, Query: &relation.Query{Input: in.Relation},
-	}
-	r.Columns = s.Copies(in.Pos, in.Names.Columns)
-	s.Project(r, in.Names.Columns)
-	return r
-}
-
 // values checks VALUES, which becomes UNNEST of a constant ARRAY. It returns nil after an error.
 func (s setOperation) values(name string, rows [][]*syntax.Expr) *relation.Relation {
 	// pairs has the arguments of NAMED_ROW for each row: a name and a value for each column.
@@ -170,7 +149,7 @@ func (s setOperation) values(name string, rows [][]*syntax.Expr) *relation.Relat
 		return nil
 	}
 	single := &clause.Input{Relation: &relation.Relation{Pos: at}, Names: clause.NewScope("", nil)}
-	return s.selectFrom(joins.Expand(s.Builder, clause.Context{Name: name}, single, u,
+	return joins.SelectAll(s.Builder, joins.Expand(s.Builder, clause.Context{Name: name}, single, u,
 		joins.ElementColumns(s.Builder, u.Collection, &syntax.From{})))
 }
 

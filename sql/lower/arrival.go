@@ -43,6 +43,8 @@ func arrivalUseOf(r *relation.Relation) *arrivalUse {
 	switch {
 	case r.Rank != nil && r.Rank.OnArrival:
 		return &arrivalUse{r.Pos, byProcTime, r.Rank.Input, r.Rank.Key, r.Rank.Kind != relation.First}
+	case r.ReadsChangelog() && r.Updating && r.Call.FromChangelog.Count == "":
+		return &arrivalUse{r.Pos, "FROM_CHANGELOG", r.Call.Inputs[0], r.Call.FromChangelog.Key, true}
 	case r.Over != nil && r.Over.OnArrival:
 		return &arrivalUse{r.Pos, byProcTime, r.Over.Input, r.Over.Key, false}
 	case r.Recognize != nil && r.Recognize.OnArrival:
@@ -341,7 +343,7 @@ func (l *lowering) passTimeOn(all []*relation.Relation) {
 // inheritsTime reports whether r has inputs and all of them have event time. For a lookup, only the
 // stream counts. It is for a script with 'weir.order' = 'time'.
 func (l *lowering) inheritsTime(r *relation.Relation) bool {
-	if r.HasTimers() && !r.Timed { // results by the wall clock have no event time
+	if r.HasTimers() && !r.Timed || r.ReadsChangelog() { // these results have no event time
 		return false
 	}
 	inputs := r.Inputs()

@@ -54,6 +54,8 @@ func (s summarizer) of(r *relation.Relation) scriptnames.Summary {
 		if !r.Over.OnArrival {
 			about.Writes = writesInTime
 		}
+	case r.ReadsChangelog():
+		about.Lifetime = changelogBound
 	case r.HasTimers():
 		s.ofTimers(&about, r)
 	case r.Recognize != nil:

@@ -4,8 +4,13 @@ import "github.com/weirstream/weir/sql/relation"
 
 // tableCall writes the call of a function whose arguments are tables.
 func (l *lowering) tableCall(r *relation.Relation) stream {
-	if r.Call.Delay != nil {
+	switch {
+	case r.Call.Delay != nil:
 		return l.delay(r)
+	case r.Call.ToChangelog != nil:
+		return l.toChangelog(r)
+	case r.Call.FromChangelog != nil:
+		return l.fromChangelog(r)
 	}
 	return l.process(r)
 }

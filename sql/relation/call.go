@@ -8,6 +8,8 @@ type Call struct {
 	// HasUID is true if the argument uid gives the relation its name.
 	HasUID bool
 
-	Process *Process
-	Delay   *Delay
+	Process       *Process
+	Delay         *Delay
+	ToChangelog   *ToChangelog
+	FromChangelog *FromChangelog
 }

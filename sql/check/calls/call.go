@@ -12,7 +12,7 @@ import (
 )
 
 // builtIn has the built-in functions, by their names in upper case.
-var builtIn = map[string]function{"DELAY": delay}
+var builtIn = map[string]function{"DELAY": delay, "TO_CHANGELOG": toChangelog, "FROM_CHANGELOG": fromChangelog}
 
 // function describes a function with table arguments.
 type function struct {

@@ -89,3 +89,24 @@ func ElementColumns(b *clause.Builder, collection *expr.Expr, f *syntax.From) (c
 	}
 	return columns
 }
+
+// Repeat returns each row of counted as often as its last column says, without that column.
+func Repeat(b *clause.Builder, counted *relation.Relation) *relation.Relation {
+	last := len(counted.Columns) - 1
+	u := &relation.Unnest{Alias: "copies", Collection: b.Apply(counted.Pos, "ROW_COPIES", counted.Columns[last].Read)}
+	parent := &clause.Input{Relation: counted, Names: clause.NewScope("", counted.Columns[:last])}
+	return SelectAll(b, Expand(b, clause.Context{Name: counted.Name}, parent, u, nil))
+}
+
+// SelectAll returns all columns of in, which may be nil.
+func SelectAll(b *clause.Builder, in *clause.Input) *relation.Relation {
+	if in == nil {
+		return nil
+	}
+	r := &relation.Relation{
+		Name: in.Name + "-all", Pos: in.Pos, Facts: in.Facts, Query: &relation.Query{Input: in.Relation},
+	}
+	r.Columns = b.Copies(in.Pos, in.Names.Columns)
+	b.Project(r, in.Names.Columns)
+	return r
+}

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bufbuild/protocompile"
 	"google.golang.org/protobuf/encoding/protodelim"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -207,7 +208,10 @@ func withExactNumbers(value any) any {
 
 func TestSQLAgreesWithTheProtobufRuntime(t *testing.T) {
 	text := everyType()
-	descriptor := compileProto(t, text, "M")
+	resolver := &protocompile.SourceResolver{Accessor: protocompile.SourceAccessorFromMap(map[string]string{"m": text})}
+	files, err := (&protocompile.Compiler{Resolver: protocompile.WithStandardImports(resolver)}).Compile(t.Context(), "m")
+	must(t, err)
+	descriptor := files[0].Messages().ByName("M")
 
 	for seed, model := range []tableModel{{}, {asInFlink: true}, {readDefaults: true}, {true, true}} {
 		t.Run(fmt.Sprintf("%+v", model), func(t *testing.T) {

@@ -114,6 +114,9 @@ var queries = map[string]*query{
 		sql:    "SELECT country, SUM(amount), COUNT(*) FROM customers WHERE amount < @limit GROUP BY country",
 		expect: ofCustomers(addResident), recomputed: true,
 	},
+	// Both functions undo each other, by the key or by whole rows.
+	"relayed":   {sql: relayed(" PARTITION BY id"), expect: ofCustomers(addResident)},
+	"recounted": {sql: relayed(""), expect: ofCustomers(addResident)},
 	"neighbors": {
 		sql: "SELECT country, SUM(amount), COUNT(*) FROM customers c LEFT JOIN countries n ON n.id = c.country " +
 			"LEFT JOIN countries r ON r.id = n.region WHERE amount < @limit GROUP BY country",
@@ -197,6 +200,12 @@ var queries = map[string]*query{
 			"SELECT id, SUM(due), COUNT(*) FROM checked GROUP BY id",
 		expect: countEachFeeOnce,
 	},
+}
+
+func relayed(partition string) string {
+	return "WITH changes AS (SELECT op, id, country, amount FROM TO_CHANGELOG(TABLE customers)) " +
+		"SELECT country, SUM(amount), COUNT(*) FROM FROM_CHANGELOG(TABLE changes" + partition + ") " +
+		"WHERE amount < @limit GROUP BY country"
 }
 
 func lookup(keyColumns, table, column string) string {

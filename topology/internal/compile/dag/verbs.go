@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/args"
 	"github.com/weirstream/weir/topology/internal/runtime/ordering"
 	"github.com/weirstream/weir/topology/internal/verbs/call"
+	"github.com/weirstream/weir/topology/internal/verbs/changelog"
 	"github.com/weirstream/weir/topology/internal/verbs/deduplicate"
 	"github.com/weirstream/weir/topology/internal/verbs/delay"
 	"github.com/weirstream/weir/topology/internal/verbs/filter"
@@ -65,6 +66,8 @@ func registrations(functions []invoke.Function) []registration {
 		{top.Verb(), TopN},
 		{lastrow.Verb(), Extension},
 		{mapping.OnceVerb(), Extension},
+		{mapping.ChangelogVerb(), Extension},
+		{changelog.Verb(), Extension},
 		{over.Verb(), Extension},
 		{sessions.Verb(), Extension},
 		{windowrows.Verb(), Extension},

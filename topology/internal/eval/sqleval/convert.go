@@ -98,8 +98,7 @@ func toDouble(v row.Value, to types.Type) (row.Value, error) {
 		return named, nil
 	}
 	f, err := strconv.ParseFloat(string(v.Text()), 64)
-	// ParseFloat also takes the digit separators of Go, and spellings such as inf.
-	if err != nil || bytes.ContainsRune(v.Text(), '_') || row.OfDouble(f).IsNamedFloat() {
+	if err != nil || bytes.ContainsRune(v.Text(), '_') { // ParseFloat takes the digit separators of Go
 		return null, cannotRead(v, to)
 	}
 	return double(f)

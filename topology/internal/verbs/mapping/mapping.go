@@ -1,4 +1,4 @@
-// Package mapping defines the verbs map and map_once.
+// Package mapping defines the verbs map, map_once and to_changelog.
 package mapping
 
 import (

@@ -1,0 +1,267 @@
+package sql
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/app/offline"
+	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
+)
+
+// The tests of this file write the same changes to a topic of upserts and to a feed with codes, and compare
+// what the changelog functions make of them with a plain map of the rows.
+
+const changelogTables = `SET 'pipeline.name' = 'job';
+CREATE TABLE rows_ (id INT PRIMARY KEY, g INT, n INT) ` + upserts + `'rows');
+CREATE TABLE feed (event INT, op STRING, id INT, g INT, n INT, ts TIMESTAMP_LTZ(3) METADATA FROM 'timestamp',
+  WATERMARK FOR ts AS ts - INTERVAL '1' SECOND) WITH ('connector' = 'kafka', 'format' = 'json', 'topic' = 'feed');
+CREATE TABLE audit (op STRING, id INT, n INT) WITH ('connector' = 'kafka', 'format' = 'json', 'topic' = 'audit');
+CREATE TABLE res (k INT PRIMARY KEY, n BIGINT) ` + upserts + `'res');
+CREATE TABLE other (id INT) WITH ('connector' = 'kafka', 'format' = 'json', 'topic' = 'other');
+CREATE VIEW plain AS SELECT op, id, g, n FROM feed;
+CREATE VIEW nameless AS SELECT op, g, n FROM feed;
+CREATE VIEW once AS SELECT op, id, g, n FROM feed
+  QUALIFY ROW_NUMBER() OVER (PARTITION BY event ORDER BY PROCTIME()) = 1;
+CREATE VIEW sums AS SELECT g, SUM(n) AS n FROM rows_ GROUP BY g;
+`
+
+type changedRow struct{ g, n int }
+
+// rowChange is a row of the table audit.
+type rowChange struct {
+	Op    string
+	ID, N int
+}
+
+// changelogJob is a running script, with the model of its input.
+type changelogJob struct {
+	eventJob
+	rows    map[int]changedRow
+	changes []rowChange
+}
+
+func startChangelog(t *testing.T, script string, random *rand.Rand) *changelogJob {
+	o := load(t, "job.sql", script)
+	o.Partitions, o.Random = topology.Partitions{"rows": eventPartitions, "feed": eventPartitions}, random
+	o.Subtasks, o.Unaligned, o.Groups = 1+random.IntN(4), random.IntN(2) == 0, 12
+	job, err := offline.Start(o)
+	must(t, err)
+	t.Cleanup(job.Close)
+	return &changelogJob{eventJob: eventJob{Job: job, t: t, random: random}, rows: map[int]changedRow{}}
+}
+
+// change sets a row, or deletes it if to is nil. The timestamps are out of order.
+func (j *changelogJob) change(id int, to *changedRow) {
+	was, exists := j.rows[id]
+	upsert := record.Record{Key: fmt.Appendf(nil, `{"id":%d}`, id)}
+	switch {
+	case to == nil && exists:
+		j.note("DELETE", id, was)
+	case to == nil, exists && was == *to:
+	case exists:
+		j.note("UPDATE_BEFORE", id, was)
+		j.note("UPDATE_AFTER", id, *to)
+	default:
+		j.note("INSERT", id, *to)
+	}
+	delete(j.rows, id)
+	if to != nil {
+		j.rows[id], upsert.Value = *to, fmt.Appendf(nil, `{"id":%d,"g":%d,"n":%d}`, id, to.g, to.n)
+	}
+	j.write("rows", id, upsert)
+}
+
+func (j *changelogJob) note(op string, id int, r changedRow) {
+	value := fmt.Appendf(nil, `{"event":%d,"op":%q,"id":%d,"g":%d,"n":%d}`, len(j.changes), op, id, r.g, r.n)
+	j.changes = append(j.changes, rowChange{op, id, r.n})
+	j.write("feed", id, record.Record{Value: value})
+}
+
+func (j *changelogJob) write(topic string, id int, r record.Record) {
+	if slices.Contains(j.Options().Graph.Inputs(nil), topic) {
+		r.Partition, r.Timestamp = int32(id%eventPartitions), j.Now().UnixMilli()-j.random.Int64N(120_000)
+		_, err := j.Append(topic, r)
+		must(j.t, err)
+	}
+}
+
+// changeSome makes changes among so few values that equal rows and repeated upserts are common.
+func (j *changelogJob) changeSome(count int) {
+	for range count {
+		to := &changedRow{j.random.IntN(3), j.random.IntN(3)}
+		if j.random.IntN(4) == 0 {
+			to = nil
+		}
+		j.change(j.random.IntN(12), to)
+	}
+}
+
+// live runs the script through crashes, other numbers of subtasks, and an edit that adds a query.
+func (j *changelogJob) live(script, table string) {
+	for step := range 6 {
+		j.changeSome(25)
+		if step == 3 {
+			j.edit(script + "; INSERT INTO other SELECT id FROM " + table + " WHERE FALSE")
+		} else {
+			j.crash()
+		}
+	}
+}
+
+func (j *changelogJob) result() map[int]int {
+	must(j.t, j.Finish(j.t.Context()))
+	got := map[int]int{}
+	for _, text := range compactedTopic(j.Job, "res") {
+		var row struct{ K, N int }
+		must(j.t, json.Unmarshal([]byte(text), &row))
+		got[row.K] = row.N
+	}
+	return got
+}
+
+func (j *changelogJob) nByID() map[int]int {
+	want := map[int]int{}
+	for id, r := range j.rows {
+		want[id] = r.n
+	}
+	return want
+}
+
+func (j *changelogJob) sumByG() map[int]int {
+	want := map[int]int{}
+	for _, r := range j.rows {
+		want[r.g] += r.n
+	}
+	return want
+}
+
+func (j *changelogJob) changesByID() map[int]int {
+	want := map[int]int{}
+	for _, c := range j.changes {
+		want[c.ID]++
+	}
+	return want
+}
+
+func TestChangelogFunctionsGiveTheRowsOfAModel(t *testing.T) {
+	const upsertsOnly = "op_mapping => MAP['INSERT, UPDATE_AFTER', 'UPDATE_AFTER', 'DELETE', 'DELETE']"
+	byID, byG := (*changelogJob).nByID, (*changelogJob).sumByG
+	for query, want := range map[string]func(*changelogJob) map[int]int{
+		"SELECT id, n FROM FROM_CHANGELOG(TABLE plain PARTITION BY id)":                                                byID,
+		"SELECT id, n FROM FROM_CHANGELOG(TABLE once PARTITION BY id)":                                                 byID,
+		"SELECT id, n FROM FROM_CHANGELOG(TABLE plain)":                                                                byID,
+		"SELECT g, SUM(n) FROM FROM_CHANGELOG(TABLE plain PARTITION BY id) GROUP BY g":                                 byG,
+		"SELECT g, SUM(n) FROM FROM_CHANGELOG(TABLE nameless) GROUP BY g":                                              byG,
+		"SELECT id, COUNT(*) FROM TO_CHANGELOG(TABLE rows_) GROUP BY id":                                               (*changelogJob).changesByID,
+		"SELECT g, n FROM FROM_CHANGELOG((SELECT * FROM TO_CHANGELOG(TABLE sums)))":                                    byG,
+		"SELECT g, n FROM FROM_CHANGELOG((SELECT * FROM TO_CHANGELOG(TABLE sums)) PARTITION BY g)":                     byG,
+		"SELECT id, n FROM FROM_CHANGELOG(TABLE plain PARTITION BY id, " + upsertsOnly + ", error_handling => 'SKIP')": byID,
+	} {
+		for seed := range uint64(4) {
+			t.Run(fmt.Sprint(query, "/", seed), func(t *testing.T) {
+				script := []string{keepsForever, keepsAnHour}[seed%2] + changelogTables + "INSERT INTO res " + query
+				source := "feed"
+				if strings.Contains(query, "TO_CHANGELOG") {
+					source = "TO_CHANGELOG(TABLE rows_)"
+				}
+				j := startChangelog(t, script, rand.New(rand.NewPCG(seed, 0)))
+				j.live(script, source)
+				if got, want := j.result(), want(j); !maps.Equal(got, want) {
+					t.Errorf("got %v, want %v", got, want)
+				}
+			})
+		}
+	}
+}
+
+func TestToChangelogHasEachChangeOfAKeyInOrder(t *testing.T) {
+	const script = changelogTables + "INSERT INTO audit SELECT op, id, n FROM TO_CHANGELOG(TABLE rows_)"
+	for seed := range uint64(8) {
+		j := startChangelog(t, script, rand.New(rand.NewPCG(seed, 0)))
+		j.live(script, "TO_CHANGELOG(TABLE rows_)")
+		must(t, j.Finish(t.Context()))
+
+		var got []rowChange
+		for _, r := range j.Output("audit") {
+			got = append(got, rowChange{})
+			must(t, json.Unmarshal(r.Value, &got[len(got)-1]))
+		}
+		for _, list := range [][]rowChange{got, j.changes} {
+			slices.SortStableFunc(list, func(a, b rowChange) int { return a.ID - b.ID })
+		}
+		if !reflect.DeepEqual(got, j.changes) {
+			t.Errorf("seed %d:\n got %v\nwant %v", seed, got, j.changes)
+		}
+	}
+}
+
+func TestFromChangelogForgetsDeletedRows(t *testing.T) {
+	for _, table := range []string{"plain", "plain PARTITION BY id"} {
+		script := changelogTables + "INSERT INTO res SELECT g, SUM(n) FROM FROM_CHANGELOG(TABLE " + table + ") GROUP BY g"
+		j := startChangelog(t, script, rand.New(rand.NewPCG(1, 0)))
+		j.changeSome(100)
+		for id := range j.rows {
+			j.change(id, nil)
+		}
+		must(t, j.Commit(t.Context()))
+		for name, entries := range j.State() {
+			if len(entries) > 0 {
+				t.Errorf("%s: %s has %d entries without any row", table, name, len(entries))
+			}
+		}
+	}
+}
+
+func TestChangelogFunctionsNameTheirMistakes(t *testing.T) {
+	for call, want := range map[string]string{
+		"TO_CHANGELOG(TABLE feed)":                                                  "op => DESCRIPTOR(name)",
+		"TO_CHANGELOG(TABLE rows_, op_mapping => MAP['insert', 'i'])":               "'insert' is no kind of change",
+		"TO_CHANGELOG(TABLE rows_, op_mapping => MAP['INSERT', 'i', 'INSERT', ''])": "has 'INSERT' twice",
+		"TO_CHANGELOG(TABLE rows_, op_mapping => 'INSERT')":                         "must be a MAP",
+		"TO_CHANGELOG(TABLE sums, on_time => DESCRIPTOR(n))":                        "not the event time",
+		"FROM_CHANGELOG(TABLE rows_)":                                               "TO_CHANGELOG",
+		"FROM_CHANGELOG(TABLE plain, op => DESCRIPTOR(n))":                          "expected a STRING",
+		"FROM_CHANGELOG(TABLE plain, op => DESCRIPTOR(kind))":                       "kind",
+		"FROM_CHANGELOG(TABLE plain, op_mapping => MAP['u', 'UPDATE_AFTER'])":       "PARTITION BY id",
+		"FROM_CHANGELOG(TABLE plain PARTITION BY op)":                               "no part of the rows",
+		"FROM_CHANGELOG(TABLE plain, error_handling => 'ignore')":                   "'FAIL' or 'SKIP'",
+	} {
+		_, err := config.Parse("job.sql", []byte(changelogTables+"INSERT INTO res SELECT 1, n FROM "+call), nil)
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want an error with %q", call, err, want)
+		}
+	}
+}
+
+func TestAnUnknownCodeStopsTheJob(t *testing.T) {
+	j := startChangelog(t, changelogTables+"INSERT INTO res SELECT id, n FROM FROM_CHANGELOG(TABLE plain PARTITION BY id)",
+		rand.New(rand.NewPCG(1, 0)))
+	j.note("TRUNCATE", 1, changedRow{})
+	if err := j.Commit(t.Context()); err == nil || !strings.Contains(err.Error(), `expected one of ["DELETE" "INSERT"`) {
+		t.Errorf("got %v, want an error with the known codes", err)
+	}
+}
+
+func TestTheStoredRowsOfAChangelogContinue(t *testing.T) {
+	const script = changelogTables + "INSERT INTO res SELECT g, SUM(n) FROM FROM_CHANGELOG(TABLE nameless) GROUP BY g"
+	j := startChangelog(t, script, rand.New(rand.NewPCG(1, 0)))
+	for id := range 6 {
+		j.change(id, &changedRow{id % 2, 1})
+	}
+	must(t, j.Commit(t.Context()))
+	must(t, j.Restore(storedCheckpoint(t, "testdata/changelog-1.json", j.Job), j.Options()))
+
+	j.change(0, nil)
+	j.change(1, &changedRow{0, 5})
+	if got, want := j.result(), j.sumByG(); !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
