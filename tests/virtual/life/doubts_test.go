@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"regexp"
+	"sync"
 	"testing"
 	"time"
 
@@ -149,5 +150,25 @@ func TestABusyCompactedTableDoesNotSwitchTheCheckOff(t *testing.T) {
 		j.expect(statusDiffers, scheduled, "rows differ in topic summed\n")
 		j.overwrite("copied", nil, 0)
 		j.expect(statusDiffers, scheduled, "Examples from topic copied")
+	})
+}
+
+// The keys keep expiring, and one partition is three seconds behind.
+func TestAJobWithATTLIsRightUnderTraffic(t *testing.T) {
+	testrun.Slow(t)
+	withSales(t, "SET 'table.exec.state.ttl' = '1s';"+sumSales, 2, func(j *stockJob) {
+		time.Sleep(4 * time.Second) // the times of each partition ascend
+		ctx, stop := context.WithCancel(j.t.Context())
+		var selling sync.WaitGroup
+		defer selling.Wait()
+		defer stop()
+		selling.Go(func() {
+			for n := 0; j.sell(ctx, 4+n%51, n%2, time.Duration(n%2)*3*time.Second) == nil; n++ {
+				time.Sleep(97 * time.Millisecond)
+			}
+		})
+
+		time.Sleep(5 * time.Second) // each key has a row
+		j.expect(0, scheduled, "are right")
 	})
 }
