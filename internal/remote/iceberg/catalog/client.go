@@ -49,6 +49,8 @@ type Client struct {
 	settings map[string]string
 	// refusedVending is the last time that a load succeeded only without asking for credentials.
 	refusedVending time.Time
+	// hasVended is true once a load has brought the credentials that it asked for.
+	hasVended bool
 	// Until pausedUntil, each request fails with pauseCause and is not sent.
 	pausedUntil time.Time
 	pauseCause  error
@@ -120,6 +122,10 @@ func (c *Client) Load(ctx context.Context) (*Loaded, error) {
 	err := c.call(ctx, r, l)
 	// Polaris refuses the whole load if it has no credentials to vend.
 	if errors.Is(err, errBadRequest) && r.wantsCredentials {
+		// After a passing fault, files would get the job's login and its KMS key, which readers may lack.
+		if c.hasVended {
+			return nil, fmt.Errorf("%w; if the catalog has stopped vending credentials on purpose, restart the job", err)
+		}
 		r.wantsCredentials = false
 		if err = c.call(ctx, r, l); err == nil {
 			c.refusedVending = c.Now()
@@ -131,6 +137,7 @@ func (c *Client) Load(ctx context.Context) (*Loaded, error) {
 	if l.Metadata == nil {
 		return nil, errors.New("the catalog's response has no metadata; check that uri is that of a REST catalog")
 	}
+	c.hasVended = c.hasVended || r.wantsCredentials && (len(l.Credentials) > 0 || l.Config[iceberg.S3Session] != "")
 	l.Config = merged(c.settings, l.Config)
 	return l, l.Metadata.Prepare()
 }

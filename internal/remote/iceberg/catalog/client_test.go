@@ -15,6 +15,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -225,4 +226,22 @@ func TestSigV4FollowsRotatedKeys(t *testing.T) {
 
 	o[iceberg.SigningKeyID], o[iceberg.SigningSecret], valid = "id", "given", "given"
 	load(t, connect(t, o, guard))
+}
+
+func TestAPassingRefusalToVendDoesNotChangeTheLogin(t *testing.T) {
+	var refuses atomic.Bool
+	c := connect(t, nil, func(w http.ResponseWriter, r *http.Request) bool {
+		isRefused := refuses.Load() && r.Header.Get("X-Iceberg-Access-Delegation") != ""
+		if isRefused {
+			w.WriteHeader(http.StatusBadRequest)
+		}
+		return isRefused
+	})
+	load(t, c)
+	refuses.Store(true)
+	if _, err := c.Load(t.Context()); !errors.Is(err, errBadRequest) {
+		t.Errorf("a load without credentials gave %v", err)
+	}
+	refuses.Store(false)
+	load(t, c)
 }
