@@ -127,7 +127,7 @@ func (e *Edit) encode(
 		return nil, err
 	}
 
-	location := e.table.NewDataLocation(".parquet")
+	location := e.table.NewDataLocation(table.ParquetSuffix)
 	entry, err := e.newEntry(location, ice.ParquetFile, p, target, count, size)
 	if err != nil {
 		return nil, err

@@ -36,8 +36,10 @@ type Maintainer struct {
 	// unreadable has the locations of the data files that cannot be merged.
 	unreadable map[string]bool
 	// swept is the time of the last sweep. It is zero if one is due.
-	swept   time.Time
-	growing seldom.Log
+	swept time.Time
+	// corrected is the time of the last step that has looked for files with ranges of UUIDs.
+	corrected time.Time
+	growing   seldom.Log
 }
 
 // Step does a bounded amount of work on a table that was just loaded. A failure harms nothing.
@@ -89,12 +91,16 @@ func (m *Maintainer) compact(ctx context.Context, t *table.Table, now time.Time)
 		return err
 	}
 	mark := t.Mark()
-	groups := plan(t, contents, now, func(f *table.File) bool {
+	mayMerge := func(f *table.File) bool {
 		// Other programs may have sorted their files. With a key, the sink must bound their deletes
 		// anyway.
 		return !m.unreadable[f.Location] && !contents.HasEqualityDeletes(f) &&
 			(len(m.Target.Key) > 0 || table.NumberIn(f.Location, mark) > 0)
-	})
+	}
+	groups := plan(t, contents, now, mayMerge)
+	if now.Sub(m.corrected) >= correctEvery {
+		groups, m.corrected = withCorrections(groups, t, contents, mayMerge), now
+	}
 	if len(groups) == 0 && len(contents.Dangling) == 0 {
 		return nil
 	}

@@ -17,6 +17,10 @@ import (
 // ListPrefix begins the name of each manifest list.
 const ListPrefix = "snap-"
 
+// ParquetSuffix ends the name of each Parquet file that the sink writes. A file of the sink without
+// the counter is from a release that has put ranges of UUIDs into its footer.
+const ParquetSuffix = "-00001.parquet"
+
 // Mark begins the UUID in the name of each file of the sink.
 func (t *Table) Mark() string {
 	sum := sha256.Sum256([]byte(t.UUID + " " + t.Topic))
