@@ -8,8 +8,8 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
 )
 
-// check looks for something that would stop the job after the roll, and that the comparison with its
-// state does not show. It adds its refusals and warnings to u.Comparison.
+// check looks for something that would stop or harm the job after the roll, and that the comparison
+// with its state does not show. It adds its refusals and warnings to u.Comparison.
 type check struct {
 	run func(*Upgrade, context.Context) error
 	// ofRelease is true if the check applies only to a job that an earlier release runs.
@@ -21,6 +21,7 @@ type check struct {
 var checks = []check{
 	{run: (*Upgrade).checkExpired},
 	{run: (*Upgrade).checkLogins, ofRelease: true},
+	{run: (*Upgrade).checkTableEncryption, ofRelease: true},
 	{run: (*Upgrade).checkDroppedDeletes, ofRelease: true, beforeRoll: true},
 	{run: (*Upgrade).warnOfKeyDigits, ofRelease: true, beforeRoll: true},
 	{run: (*Upgrade).checkTimeUnits, ofRelease: true, beforeRoll: true},

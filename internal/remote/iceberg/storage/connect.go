@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
@@ -35,9 +36,8 @@ var catalogSettings = &s3store.Settings{
 
 // connect returns the bucket that a URL begins with. It makes no request.
 func (a Access) connect(scheme, authority string, settings map[string]string) (bucket, error) {
-	scheme = strings.ToLower(scheme)
-	switch url := scheme + "://" + authority; {
-	case scheme == "s3", scheme == "s3a", scheme == "s3n":
+	switch url := strings.ToLower(scheme) + "://" + authority; {
+	case isS3(scheme):
 		return a.connectS3(authority, settings)
 	case cloud.ProviderOf(url) == cloud.Google:
 		return a.connectGoogle(url, settings)
@@ -45,6 +45,10 @@ func (a Access) connect(scheme, authority string, settings map[string]string) (b
 		return a.connectAzure(url, settings)
 	}
 	return nil, errors.New("no such store is known to Weir; use a warehouse at s3://, gs://, abfss:// or file://")
+}
+
+func isS3(scheme string) bool {
+	return slices.Contains([]string{"s3", "s3a", "s3n"}, strings.ToLower(scheme))
 }
 
 // connectGoogle follows the catalog to another server only with the catalog's token.
@@ -72,6 +76,9 @@ func (a Access) connectAzure(url string, settings map[string]string) (bucket, er
 }
 
 func (a Access) connectS3(name string, settings map[string]string) (bucket, error) {
+	if err := checkEncryptionType(settings); err != nil {
+		return nil, err
+	}
 	o, names := a.s3Options(name, settings)
 	session := ""
 	if settings[iceberg.S3KeyID] != "" {
@@ -87,8 +94,8 @@ func (a Access) connectS3(name string, settings map[string]string) (bucket, erro
 // s3Options also returns the names of the settings that the options come from.
 func (a Access) s3Options(bucket string, settings map[string]string) (s3store.S3Options, *s3store.Settings) {
 	o, names := a.S3, s3store.JobSettings
-	endpoint := strings.TrimSuffix(settings[iceberg.S3Endpoint], "/")
-	if endpoint != "" && endpoint != strings.TrimSuffix(o.Endpoint, "/") {
+	endpoint := a.otherServer(settings)
+	if endpoint != "" {
 		o = s3store.S3Options{Endpoint: endpoint, CA: o.CA, Silence: o.Silence, UploadRate: o.UploadRate, Network: o.Network}
 		names = catalogSettings
 	}
@@ -111,14 +118,13 @@ func (a Access) s3Options(bucket string, settings map[string]string) (s3store.S3
 	return o, names
 }
 
-func encryptionIn(settings map[string]string) (_ s3store.Encryption, kmsKey string) {
-	switch strings.ToLower(settings[iceberg.S3SSEType]) {
-	case "s3":
-		return s3store.EncryptAES, ""
-	case "kms":
-		return s3store.EncryptKMS, settings[iceberg.S3SSEKey]
+// otherServer returns the catalog's S3 endpoint, or "" if it names none or the job's.
+func (a Access) otherServer(settings map[string]string) string {
+	endpoint := strings.TrimSuffix(settings[iceberg.S3Endpoint], "/")
+	if endpoint == strings.TrimSuffix(a.S3.Endpoint, "/") {
+		return ""
 	}
-	return s3store.EncryptNone, ""
+	return endpoint
 }
 
 // tableBucket holds a table of Amazon S3 Tables. That service removes unused files itself.

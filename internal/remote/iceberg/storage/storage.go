@@ -81,8 +81,7 @@ func (s *Storage) locate(location string) (_ bucket, name string, err error) {
 	if path, ok := localPath(location); ok {
 		return local{}, path, nil
 	}
-	scheme, rest, _ := strings.Cut(location, "://")
-	authority, name, _ := strings.Cut(rest, "/")
+	scheme, authority, name := split(location)
 	root := scheme + "://" + authority
 
 	s.mu.Lock()
@@ -101,6 +100,12 @@ func (s *Storage) locate(location string) (_ bucket, name string, err error) {
 	}
 	s.mu.open[root] = connection{opened, settings}
 	return opened, name, nil
+}
+
+func split(location string) (scheme, authority, name string) {
+	scheme, rest, _ := strings.Cut(location, "://")
+	authority, name, _ = strings.Cut(rest, "/")
+	return scheme, authority, name
 }
 
 // Put makes a durable file at a location that nobody has used before.

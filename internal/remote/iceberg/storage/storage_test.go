@@ -106,6 +106,21 @@ func TestTheLoginAndTheEncryptionHaveOneSource(t *testing.T) {
 	}
 }
 
+func TestNoFileIsWrittenWithoutTheEncryptionThatTheCatalogAsksFor(t *testing.T) {
+	bucket := fakes3.New()
+	job := jobAt(serve(t, bucket.ServeHTTP))
+	for _, kind := range []string{"dsse-kms", "custom"} {
+		s := open(t, job, settings{iceberg.S3SSEType: kind, iceberg.S3SSEKey: "hidden"})
+		got := fmt.Sprint(s.Put(t.Context(), "s3://weir/"+kind, strings.NewReader("x"), 1))
+		if !strings.Contains(got, kind+`", which Weir cannot request`) || strings.Contains(got, "hidden") {
+			t.Errorf("%s gave %s", kind, got)
+		}
+	}
+	if n := len(bucket.Objects()); n != 0 {
+		t.Errorf("the bucket has %d objects", n)
+	}
+}
+
 func TestAnyKeyInS3IsALocation(t *testing.T) {
 	bucket := fakes3.New()
 	s := open(t, jobAt(serve(t, bucket.ServeHTTP)), nil)
