@@ -77,7 +77,7 @@ func (r *topicReader) openDecoders(ctx context.Context) error {
 	case r.table.PlainAvroKey:
 		r.keys, err = tail.NewDecoder(ctx, r.cluster.Schemas, sqlcolumns.KeyOptions(r.Name, r.table, r.dir))
 		return err
-	case connector.BindsColumns(r.table.KeyFormat):
+	case len(connector.ReadAs(r.table.KeyFormat, r.table.KeyColumns())) > 0:
 		keys, err := r.loadSchema(ctx, sqlcolumns.KeyOptions(r.Name, r.table, r.dir))
 		if err == nil {
 			r.keys = tail.NewSchemaDecoder(r.cluster.Schemas, keys)

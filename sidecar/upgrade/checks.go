@@ -24,6 +24,7 @@ var checks = []check{
 	{run: (*Upgrade).checkTableEncryption, ofRelease: true},
 	{run: (*Upgrade).checkDroppedDeletes, ofRelease: true, beforeRoll: true},
 	{run: (*Upgrade).warnOfKeyDigits, ofRelease: true, beforeRoll: true},
+	{run: (*Upgrade).checkResults, ofRelease: true, beforeRoll: true},
 	{run: (*Upgrade).checkTimeUnits, ofRelease: true, beforeRoll: true},
 	{run: (*Upgrade).checkNulls, ofRelease: true, beforeRoll: true},
 }

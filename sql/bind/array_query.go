@@ -68,7 +68,7 @@ func bindArrayQuery(b *Binder, names Resolver, e *syntax.Expr) *expr.Expr {
 	case syntax.Scalar:
 		return q.apply("ONLY_ROW", q.apply("ITEM", rows, expr.IntLiteral(1)), q.apply("CARDINALITY", rows))
 	}
-	return q.anyRow(b.Bind(names, e.Args[1]), e.Text, rows)
+	return q.anyRow(b.Bind(names, e.Args[1]), e, rows)
 }
 
 // openArrayQuery checks FROM and WHERE. It returns nil after an error.
@@ -192,15 +192,16 @@ func (q *arrayQuery) sortTerm(e *syntax.Expr, value *expr.Expr) *expr.Expr {
 	return q.PerRow(q.Bind(q.scope, e), "ORDER BY")
 }
 
-// anyRow returns the expression for operand <comparison> ANY (rows). It is true if the comparison
-// is true for one of the rows. Otherwise it is null if the comparison is null for one, and else
-// false.
-func (q *arrayQuery) anyRow(operand *expr.Expr, comparison string, rows *expr.Expr) *expr.Expr {
+// anyRow returns the expression for operand <comparison> ANY (rows), where e has the comparison. It
+// is true if the comparison is true for one of the rows. Otherwise it is null if the comparison is
+// null for one, and else false.
+func (q *arrayQuery) anyRow(operand *expr.Expr, e *syntax.Expr, rows *expr.Expr) *expr.Expr {
 	if rows.Has(expr.HasError) {
 		return rows
 	}
 	each, yes := &elementScope{array: rows}, boolLiteral("TRUE")
-	results := each.selected(q.Binder, q.at, yes, q.apply(comparison, each.capture(operand), each.element()))
+	comparison := expr.WithNaNRule(e.NaNRule, q.apply(e.Text, each.capture(operand), each.element()))
+	results := each.selected(q.Binder, q.at, yes, comparison)
 	isUnknown := q.apply("ARRAY_CONTAINS", results, expr.Null())
 	return q.apply("OR", q.apply("ARRAY_CONTAINS", results, yes), q.apply("AND", isUnknown, expr.Null()))
 }

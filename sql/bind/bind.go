@@ -241,7 +241,7 @@ func (b *Binder) call(names Resolver, e *syntax.Expr) *expr.Expr {
 	}
 	warnOfTruncatedArguments(b, e, args)
 	warnOfQuotedJSON(b, e, args)
-	return b.inZone(b.Apply(e.Pos, e.Text, args...))
+	return b.inZone(withNaNRule(e, b.Apply(e.Pos, e.Text, args...)))
 }
 
 // Apply returns the call of a known function with arguments that are checked already. The
@@ -262,7 +262,7 @@ func (b *Binder) Apply(at syntax.Pos, name string, args ...*expr.Expr) *expr.Exp
 	f := function.Find(name)
 	result, err := f.Resolve(wanted)
 	if err != nil {
-		return b.Fail(at, "%v", err)
+		return b.applyToDoubles(at, name, args, err)
 	}
 	// A string that is read as a timestamp must not be cut to milliseconds only because another
 	// argument is held that way. Start again with that argument at its declared precision.

@@ -82,6 +82,7 @@ func (b *Binder) combine(at syntax.Pos, operator string, operands []*expr.Expr) 
 
 // Sortable returns a scalar that sorts as e does.
 func (b *Binder) Sortable(at syntax.Pos, e *expr.Expr) *expr.Expr {
+	e = WithDoubles(e)
 	if e.Type.IsComposite() {
 		return b.Apply(at, "SORT_KEY", e)
 	}

@@ -1,6 +1,8 @@
 package bind
 
 import (
+	"slices"
+
 	"github.com/weirstream/weir/internal/facts/types"
 	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/sql/syntax"
@@ -26,8 +28,25 @@ func (b *Binder) typedVariantGet(names Resolver, e *syntax.Expr) *expr.Expr {
 	return b.explicitCast(cast, b.Bind(names, &untyped))
 }
 
+// WithDoubles returns e with DOUBLE in place of each VARIANT that is a number; see types.Type.Numeric.
+func WithDoubles(e *expr.Expr) *expr.Expr { return expr.CastTo(e, e.Type.WithDoubles()) }
+
+// applyToDoubles is Apply for arguments that the function has refused. It tries again with WithDoubles,
+// or reports the refusal if that changes no argument.
+func (b *Binder) applyToDoubles(at syntax.Pos, name string, args []*expr.Expr, refusal error) *expr.Expr {
+	converted := make([]*expr.Expr, len(args))
+	for i, arg := range args {
+		converted[i] = WithDoubles(arg)
+	}
+	if slices.Equal(converted, args) {
+		return b.Fail(at, "%v", refusal)
+	}
+	return b.Apply(at, name, converted...)
+}
+
 // Comparable returns e, or reports an error if its values cannot be compared.
 func (b *Binder) Comparable(e *expr.Expr) *expr.Expr {
+	e = WithDoubles(e)
 	if err := e.Type.CheckComparable(); err != nil {
 		return b.Fail(e.Pos, "%v", err)
 	}

@@ -44,6 +44,8 @@ type link struct {
 	inner, outer *syntax.Expr
 	// nullsMatch is true for IS NOT DISTINCT FROM.
 	nullsMatch bool
+	// nanRule is the syntax.Expr.NaNRule of the equality.
+	nanRule string
 }
 
 // condition returns the equality, with column in place of inner.
@@ -51,7 +53,9 @@ func (l link) condition(column *syntax.Expr) *syntax.Expr {
 	if l.nullsMatch {
 		return syntax.CallAt(column.Pos, "NOT", syntax.CallAt(column.Pos, "IS DISTINCT FROM", l.outer, column))
 	}
-	return syntax.CallAt(column.Pos, "=", l.outer, column)
+	equality := syntax.CallAt(column.Pos, "=", l.outer, column)
+	equality.NaNRule = l.nanRule
+	return equality
 }
 
 func (s *subquery) bothScopes(rows correlation) *clause.Scope {
@@ -85,9 +89,9 @@ func (s *subquery) links(rows correlation) (links []link, others []*syntax.Expr)
 		}
 		switch equality := nullsMatch || syntax.IsCallOf(e, "="); {
 		case equality && separated(args[0], args[1]):
-			links = append(links, link{s.comparedAs(rows, args[0], args[1]), args[1], nullsMatch})
+			links = append(links, link{s.comparedAs(rows, args[0], args[1]), args[1], nullsMatch, e.NaNRule})
 		case equality && separated(args[1], args[0]):
-			links = append(links, link{s.comparedAs(rows, args[1], args[0]), args[0], nullsMatch})
+			links = append(links, link{s.comparedAs(rows, args[1], args[0]), args[0], nullsMatch, e.NaNRule})
 		default:
 			others = append(others, e)
 		}
@@ -195,7 +199,8 @@ func (s *subquery) withParameters(
 	// These links have nullsMatch, so that an enclosing row with a null finds its result too.
 	var links []link
 	for _, item := range t.items {
-		links = append(links, link{syntax.ColumnAt(item.Expr.Pos, t.qualifier, item.Alias.Text), item.Expr, true})
+		inner := syntax.ColumnAt(item.Expr.Pos, t.qualifier, item.Alias.Text)
+		links = append(links, link{inner: inner, outer: item.Expr, nullsMatch: true})
 	}
 	source.Window = nil // the values must not wait for the end of a window
 	values := s.derive(role+"-parameters", t, syntax.Select{Pos: rows.at, Distinct: true, Items: t.list(rows.at)}, &source)

@@ -70,7 +70,7 @@ func joinedInput(c *checker, q clause.Context, def *syntax.Join) *clause.Input {
 
 	in.Where = q.Where
 	if moved != nil {
-		in.Where = guardsFirst(moved, where, forTrials(in.Names))
+		in.Where = guardsFirst(matchingNaN(moved, in.Names), where, forTrials(in.Names))
 	} else if mayReorder {
 		findProducts(c, q, def, in)
 	}

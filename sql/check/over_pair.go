@@ -1,6 +1,7 @@
 package check
 
 import (
+	"github.com/weirstream/weir/internal/contracts/implied"
 	"github.com/weirstream/weir/internal/facts/types"
 	"github.com/weirstream/weir/sql/check/clause"
 	"github.com/weirstream/weir/sql/relation"
@@ -105,7 +106,7 @@ func (p framePair) moved(values []*syntax.Expr, operator string, distance *synta
 
 // precedes returns the condition that the sort values a come before b. It is never null. The first
 // pair of values that differ decides. If one of the two is null, their comparison is null too, and
-// NULLS FIRST or NULLS LAST decides.
+// NULLS FIRST or NULLS LAST decides. NaN is the greatest number, as in any ORDER BY.
 func (p framePair) precedes(a, b []*syntax.Expr) *syntax.Expr {
 	var branches []*syntax.Expr
 	for i, key := range p.By {
@@ -116,8 +117,9 @@ func (p framePair) precedes(a, b []*syntax.Expr) *syntax.Expr {
 		if key.NullsFirst {
 			null = a[i]
 		}
-		decides := p.call("IS DISTINCT FROM", a[i], b[i])
-		branches = append(branches, decides, p.call("COALESCE", p.call(operator, a[i], b[i]), p.call("IS NULL", null)))
+		decides, ordered := p.call("IS DISTINCT FROM", a[i], b[i]), p.call(operator, a[i], b[i])
+		ordered.NaNRule = implied.NaNGreatest
+		branches = append(branches, decides, p.call("COALESCE", ordered, p.call("IS NULL", null)))
 	}
 	return p.call("CASE", append(branches, syntax.LiteralAt(p.Pos, types.Boolean, "FALSE"))...)
 }

@@ -3,6 +3,7 @@ package check
 import (
 	"slices"
 
+	"github.com/weirstream/weir/internal/contracts/implied"
 	"github.com/weirstream/weir/sql/bind"
 	"github.com/weirstream/weir/sql/check/catalog"
 	"github.com/weirstream/weir/sql/check/clause"
@@ -38,6 +39,27 @@ func guardsFirst(on []*syntax.Expr, where *syntax.Expr, names *clause.Scope) *sy
 	}
 	guards, failing := splitGuards(all, names)
 	return syntax.AllOf(append(guards, failing...))
+}
+
+// matchingNaN returns the conditions that were moved from ON. An equality of two tables gets the
+// rule by which it matched NaN there.
+func matchingNaN(moved []*syntax.Expr, names *clause.Scope) []*syntax.Expr {
+	reads := func(e *syntax.Expr, table string) bool {
+		own := clause.NewScope(table, names.Of(syntax.Name{Text: table, Quoted: true}))
+		return e.Contains(func(e *syntax.Expr) bool { return syntax.IsColumnName(e) && own.Knows(e) })
+	}
+	ruled := slices.Clone(moved)
+	for i, e := range moved {
+		if !syntax.IsCallOf(e, "=") || !e.Args[0].Contains(syntax.IsColumnName) || !e.Args[1].Contains(syntax.IsColumnName) {
+			continue
+		}
+		isShared := func(table string) bool { return reads(e.Args[0], table) && reads(e.Args[1], table) }
+		if !slices.ContainsFunc(names.Tables, isShared) {
+			ruled[i] = new(*e)
+			ruled[i].NaNRule = implied.NaNGreatest
+		}
+	}
+	return ruled
 }
 
 // splitGuards separates the conditions that cannot fail from the others. A condition that has both

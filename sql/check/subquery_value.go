@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/contracts/implied"
 	"github.com/weirstream/weir/internal/facts/types"
 	"github.com/weirstream/weir/sql/bind"
 	"github.com/weirstream/weir/sql/expr"
@@ -43,9 +44,16 @@ func (s *subquery) value() *syntax.Expr {
 // comparisons returns the conditions under which a row matches the operands.
 func (s *subquery) comparisons() (all []*syntax.Expr) {
 	for i, operand := range s.operands {
-		all = append(all, s.call(s.expr.Text, operand, s.rows.values[i]))
+		all = append(all, s.compare(operand, s.rows.values[i]))
 	}
 	return all
+}
+
+// compare returns the comparison of IN, ANY or ALL for one value.
+func (s *subquery) compare(operand, value *syntax.Expr) *syntax.Expr {
+	e := s.call(s.expr.Text, operand, value)
+	e.NaNRule = s.expr.NaNRule
+	return e
 }
 
 // scalar returns the value of a scalar subquery. It also counts the rows, because a second one is
@@ -181,21 +189,34 @@ func (s *subquery) anyRow() *syntax.Expr {
 			"convert the column of the subquery with CAST")
 	}
 
-	// An inequality holds for some row if it holds for the greatest or the least value, and <> needs
-	// both. So results has nulls, followed by MAX, MIN or both.
-	calls, value := []*syntax.Expr{nulls}, s.comparedAs(s.rows, value, operand)
-	if strings.Contains(op, "<") {
-		calls = append(calls, s.call("MAX", value))
-	}
-	if strings.Contains(op, ">") {
-		calls = append(calls, s.call("MIN", value))
-	}
-	results := s.aggregated("-range", s.rows, calls...)
-	found := s.call(op, operand, results[1])
-	if op == "<>" {
-		found = s.call("OR", found, s.call(op, operand, results[2]))
+	results := s.aggregated("-range", s.rows, append([]*syntax.Expr{nulls}, s.extremes(value, operand)...)...)
+	found := s.compare(operand, results[1])
+	if len(results) > 2 {
+		found = s.call("OR", found, s.compare(operand, results[2]))
 	}
 	return result(found, unknown(results[0]))
+}
+
+// extremes returns the aggregates that decide an inequality with ANY. It holds for some row if it
+// holds for the greatest or the least value, and <> needs both.
+//
+// NaN is the greatest value. x < ANY must look past it, because x < NaN is false. With the rule
+// NaNHolds, a NaN decides the result instead, so x > ANY needs the greatest value too.
+func (s *subquery) extremes(value, operand *syntax.Expr) []*syntax.Expr {
+	value = s.comparedAs(s.rows, value, operand)
+	greatest, least := s.call("MAX", value), s.call("MIN", value)
+	isDouble := s.bothScopes(s.rows).Try(value).Type.Kind == types.Double
+	switch op, nanHolds := s.expr.Text, s.expr.NaNRule == implied.NaNHolds; {
+	case op == "<>":
+		return []*syntax.Expr{greatest, least}
+	case op[0] == '>' && isDouble && nanHolds:
+		return []*syntax.Expr{least, greatest}
+	case op[0] == '>':
+		return []*syntax.Expr{least}
+	case isDouble && !nanHolds:
+		return []*syntax.Expr{s.call("MAX", s.call(implied.NaNAsNull, value))}
+	}
+	return []*syntax.Expr{greatest}
 }
 
 // aggregated joins the aggregates in calls over rows, and returns the expression for each. The left

@@ -215,7 +215,7 @@ func (t *Table) ownKeys(o *options) {
 			o.report.Errorf(own.Pos, "'weir.%s' follows from the columns and the other options; remove it", own.Key)
 		case slices.Contains(sourceKeys, key):
 			t.Source = append(t.Source, s)
-		case slices.Contains(sinkKeys, key):
+		case slices.Contains(sinkKeys, key), own.Key == "csv.spreadsheet":
 			t.Sink = append(t.Sink, s)
 		default:
 			t.setOnBoth(s)

@@ -1,6 +1,11 @@
 package connector
 
-import "github.com/weirstream/weir/sql/syntax"
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/facts/types"
+	"github.com/weirstream/weir/sql/syntax"
+)
 
 // The formats whose records name their schema in a registry, with the names of Confluent's Flink.
 const (
@@ -32,6 +37,17 @@ func SchemaFormat(format string) string {
 // BindsColumns reports whether the sources and sinks of a format get the table's columns, to check
 // them against the schema.
 func BindsColumns(format string) bool { return format == Protobuf || format == JSONSchema }
+
+// ReadAs returns the columns that a source binds to its schema. For Avro, those are the ones that hold a
+// ROW, whose members may be named after the branches of a union.
+func ReadAs(format string, columns []syntax.ColumnDef) []syntax.ColumnDef {
+	if BindsColumns(format) {
+		return columns
+	}
+	return slices.DeleteFunc(slices.Clone(columns), func(c syntax.ColumnDef) bool {
+		return format != Avro || !c.Type.Holds(types.Struct)
+	})
+}
 
 // boundFormat takes the options that only Protobuf and JSON Schema have. written is the format as
 // the table names it, and section is schema or key_schema. The result is the Table.Format.

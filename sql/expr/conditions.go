@@ -3,11 +3,13 @@ package expr
 import (
 	"slices"
 
+	"github.com/weirstream/weir/internal/contracts/implied"
 	"github.com/weirstream/weir/internal/facts/types"
+	"github.com/weirstream/weir/sql/function"
 )
 
 // IsComparison reports whether e is one of =, <>, <, <=, > and >=.
-func IsComparison(e *Expr) bool { return e.Calls("=", "<>", "<", "<=", ">", ">=") }
+func IsComparison(e *Expr) bool { return e.Calls("<>") || Mirrored[e.Operator()] != "" }
 
 // ComparesTextWithNumber reports whether e is a comparison that reads its strings as numbers.
 func (e *Expr) ComparesTextWithNumber() bool {
@@ -31,7 +33,7 @@ func OperationCanFail(e *Expr) bool {
 	// These operations, like the comparisons, have a result for all arguments. The exception is a
 	// comparison of a string with a number, because the string may be no number.
 	total := e.Calls("AND", "OR", "NOT", "IN", "BETWEEN", "IS NULL", "IS TRUE", "IS FALSE", "IS DISTINCT FROM",
-		"IF", "CASE", "COALESCE", "ROW", "NAMED_ROW", "LOWER", "UPPER")
+		"IF", "CASE", "COALESCE", "ROW", "NAMED_ROW", "LOWER", "UPPER", implied.NaNAsNull, function.FromJSONB)
 	return e.Op == Call && !total && !IsComparison(e) || e.ComparesTextWithNumber()
 }
 
@@ -81,6 +83,6 @@ func MayFail(e *Expr) bool {
 		return true
 	}
 
-	compares := Mirrored[e.Name] != "" || slices.Contains([]string{"<>", "NOT", "AND", "OR", "IN", "IS NULL"}, e.Name)
+	compares := IsComparison(e) || slices.Contains([]string{"NOT", "AND", "OR", "IN", "IS NULL"}, e.Name)
 	return e.Op != Field && e.Op != Literal && (!compares || slices.ContainsFunc(e.Args, MayFail))
 }

@@ -119,8 +119,8 @@ func New(op Op, name string, t types.Type, args ...*Expr) *Expr {
 	}
 
 	// Text leaves out the position in the script that a call of a user's function may have as its
-	// third argument (see Site), and spells an implied conversion as the explicit one. FullText has
-	// both.
+	// third argument (see Site), spells an implied conversion as the explicit one, and has no rule for
+	// NaN. FullText has all three.
 	if Site(e) != "" {
 		e.Traits |= abridged
 		texts = texts[:2]
@@ -131,6 +131,10 @@ func New(op Op, name string, t types.Type, args ...*Expr) *Expr {
 	}
 	e.Truncation = inheritedTruncation(e)
 	e.Text = e.print(name, texts)
+	if e.Calls(implied.NaNAsNull) {
+		e.Traits |= abridged
+		e.Text = texts[0]
+	}
 	e.Weight += len(e.Text)
 	return e
 }

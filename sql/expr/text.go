@@ -4,13 +4,14 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/contracts/implied"
 	"github.com/weirstream/weir/internal/facts/types"
 	"github.com/weirstream/weir/sql/syntax"
 )
 
-// FullText returns the text from which the binder builds the same expression. It has two details that
-// the field Text omits: the Site of each call, and whether a conversion is implied or explicit. Only
-// an expression with the trait abridged has such details.
+// FullText returns the text from which the binder builds the same expression. It has details that
+// the field Text omits: the Site of each call, whether a conversion is implied or explicit, and the
+// rules for NaN. Only an expression with the trait abridged has such details.
 func (e *Expr) FullText() string {
 	if !e.Has(abridged) {
 		return e.Text
@@ -35,7 +36,8 @@ func (e *Expr) print(name string, args []string) string {
 	case e.Op == Part, IsUserCall(e):
 		return callText(name, args) + "::" + e.Type.String()
 	}
-	return callText(name, args)
+	rule, operator := implied.Rule(name)
+	return rule + callText(operator, args)
 }
 
 func literalText(value string, t types.Type) string {

@@ -1,9 +1,14 @@
 package function
 
 import (
+	"slices"
+
 	"github.com/weirstream/weir/internal/contracts/implied"
 	"github.com/weirstream/weir/internal/facts/types"
 )
+
+// FromJSONB is the function that reads a column with a VARIANT from Debezium.
+const FromJSONB = "FROM_JSONB"
 
 // generated returns the functions that the compiler writes for keys, formats, time zones, windows
 // and lists. They are declared like any other, because a pipeline file holds them as SQL text.
@@ -46,6 +51,10 @@ func generatedFunctions() []Function {
 		Doc:     "Reads a path, with the values for `ON EMPTY` and `ON ERROR`, and the cases that fail",
 		Example: "JSON_PATH('{}', 'lax $.a', 'VALUE', 'none', NULL, 'ERROR')", Gives: "none",
 	}, {
+		Name: FromJSONB, Params: "value", result: unify,
+		Doc:     "Parses each `VARIANT` that is a string of JSON, which is how Debezium writes a document",
+		Example: `FROM_JSONB(CAST('{"a": 1}' AS VARIANT))['a']`, Gives: "1",
+	}, {
 		Name: "TO_LOCAL", Params: "time, 'literal'", result: toLocal,
 		Doc:     "The time that the clocks of a zone show at an instant",
 		Example: "TO_LOCAL(TO_TIMESTAMP_LTZ(0), 'Asia/Tokyo')", Gives: "1970-01-01 09:00:00.000",
@@ -62,5 +71,20 @@ func generatedFunctions() []Function {
 		Name: "WINDOW_START", Params: "time, int, int", result: gives(types.Timestamp),
 		Doc:     "The start of the window with a size and an offset in milliseconds",
 		Example: "WINDOW_START(TO_TIMESTAMP_LTZ(2500), 1000, 100)", Gives: "1970-01-01 00:00:02.100",
-	}}, append(rowFunctions(), groupFunctions()...)...)
+	}}, slices.Concat(nanRules(), rowFunctions(), groupFunctions())...)
+}
+
+// nanRules returns the rules that keep the meaning of NaN in a rewritten query.
+func nanRules() []Function {
+	return []Function{{
+		Name: implied.NaNGreatest, Params: "boolean", result: gives(types.Boolean),
+		Doc:     "A comparison in which NaN is the greatest number, and equals itself",
+		Example: "NAN_GREATEST(1 < CAST('NaN' AS DOUBLE))", Gives: "TRUE",
+	}, {
+		Name: implied.NaNHolds, Params: "boolean", result: gives(types.Boolean),
+		Doc: "A comparison that is true for NaN", Example: "NAN_HOLDS(1 > CAST('NaN' AS DOUBLE))", Gives: "TRUE",
+	}, {
+		Name: implied.NaNAsNull, Params: "any", result: unify,
+		Doc: "Null for NaN, and otherwise the value", Example: "NAN_AS_NULL(CAST('NaN' AS DOUBLE))", Gives: "NULL",
+	}}
 }

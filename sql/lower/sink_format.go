@@ -73,12 +73,17 @@ func deriveSchema(derived section, format, record string, columns []syntax.Colum
 	}
 }
 
-// bindColumns lists the columns in the section schema or key_schema of a source or a sink, if its
-// format checks them against the schema. A mismatch is then reported at the place of its column.
-func bindColumns(s section, name, format string, columns []syntax.ColumnDef) {
-	if !connector.BindsColumns(format) {
-		return
+// bindColumns lists the columns in the section schema or key_schema of a sink, if its format checks
+// them against the schema.
+func bindColumns(sink section, name, format string, columns []syntax.ColumnDef) {
+	if connector.BindsColumns(format) {
+		listColumns(sink, name, columns)
 	}
+}
+
+// listColumns lists columns in the section schema or key_schema of a source or a sink. A mismatch is
+// then reported at the place of its column.
+func listColumns(s section, name string, columns []syntax.ColumnDef) {
 	for _, c := range columns {
 		s.sub(name).sub("columns").at(c.Name.Pos).set(c.Name.Text, c.Type.String())
 	}

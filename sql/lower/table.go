@@ -144,7 +144,7 @@ func (l *lowering) decoding(s section, t *tabledef.Table) {
 	// A local run gets the values as JSON.
 	case connector.SchemaFormat(t.Format) != "" && t.File == "" && l.Local == nil:
 		s.set("format", connector.SchemaFormat(t.Format))
-		bindColumns(s, "schema", t.Format, t.Fields)
+		listColumns(s, "schema", connector.ReadAs(t.Format, t.Fields))
 		return
 	case debezium && t.AvroEvents && l.Local == nil:
 		s.set("envelope", "debezium")

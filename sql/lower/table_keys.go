@@ -48,7 +48,7 @@ func (l *lowering) decodeKeys(s section, t *tabledef.Table) {
 	arriveAsJSON := l.Local != nil && connector.SchemaFormat(t.KeyFormat) != ""
 	if t.KeyEncoding() != "" && !arriveAsJSON {
 		s.set("key_format", t.KeyEncoding())
-		bindColumns(s, "key_schema", t.KeyFormat, t.KeyColumns())
+		listColumns(s, "key_schema", connector.ReadAs(t.KeyFormat, t.KeyColumns()))
 	}
 }
 

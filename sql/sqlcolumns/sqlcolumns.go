@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"slices"
 
 	"github.com/weirstream/weir/internal/facts/types"
 	"github.com/weirstream/weir/internal/formats/envref"
@@ -32,7 +33,8 @@ func KeyOptions(topic string, t *tabledef.Table, dir string) serde.Options {
 // withFormat returns o for a format of package connector, with the columns if that format needs them.
 func withFormat(o serde.Options, format string, columns []syntax.ColumnDef) serde.Options {
 	o.Format = cmp.Or(connector.SchemaFormat(format), serde.Avro)
-	if !connector.BindsColumns(format) || columns == nil {
+	columns = connector.ReadAs(format, columns)
+	if len(columns) == 0 {
 		return o
 	}
 
@@ -78,20 +80,31 @@ func OfFile(ctx context.Context, o serde.Options) ([]syntax.ColumnDef, error) {
 	return OfFormat(o.Format, reader.Type()), nil
 }
 
-// OfFormat returns the columns for a record of a schema in the given format. For Protobuf and JSON
-// Schema, bytes are BYTES, and a value without a fixed type is a VARIANT. For Avro it equals Of.
-func OfFormat(format string, t *schema.Type) (columns []syntax.ColumnDef) {
-	for _, f := range t.Fields {
-		column := typeOf(f.Type, format == serde.Protobuf || format == serde.JSONSchema)
-		columns = append(columns, syntax.ColumnDef{Name: syntax.Name{Text: f.Name}, Type: column})
-	}
-	return columns
+// OfFormat returns the columns that a table takes from a record of a schema in the given format. For
+// Protobuf and JSON Schema, bytes are BYTES, and a value without a fixed type is a VARIANT. For Avro it
+// equals Of, except that a union has members for the records that its fields do not tell apart.
+func OfFormat(format string, t *schema.Type) []syntax.ColumnDef {
+	exact := format == serde.Protobuf || format == serde.JSONSchema
+	return inference{exact: exact, marks: format == serde.Avro}.columns(t)
 }
 
 // Of returns a column for each field of a record. The state of jobs depends on the column types, so
 // they must stay the same from one release to the next. The only exception is the precision of
 // timestamps, which syntax.Digits governs.
-func Of(t *schema.Type) []syntax.ColumnDef { return OfFormat(serde.Avro, t) }
+func Of(t *schema.Type) []syntax.ColumnDef { return inference{}.columns(t) }
+
+// inference gives the types of a schema their SQL types.
+type inference struct {
+	// exact makes BYTES and VARIANT counterparts too, and marks adds the members for schema.Type.Marks.
+	exact, marks bool
+}
+
+func (n inference) columns(t *schema.Type) (columns []syntax.ColumnDef) {
+	for _, f := range t.Fields {
+		columns = append(columns, syntax.ColumnDef{Name: syntax.Name{Text: f.Name}, Type: n.typeOf(f.Type)})
+	}
+	return columns
+}
 
 var kinds = map[schema.Kind]types.Kind{
 	schema.Bool: types.Boolean, schema.Int: types.BigInt, schema.Float: types.Double,
@@ -101,27 +114,36 @@ var kinds = map[schema.Kind]types.Kind{
 // typeOf returns the SQL type for a schema type. A timestamp has at least three digits after the
 // seconds. A type without a SQL counterpart here becomes STRING, which loses nothing of its JSON
 // form. That includes a decimal whose precision is unknown or too large, and a record without
-// fields. With exact, BYTES and VARIANT are counterparts too.
-func typeOf(t *schema.Type, exact bool) types.Type {
-	switch {
-	case exact && t.Kind == schema.Bytes:
+// fields.
+func (n inference) typeOf(t *schema.Type) types.Type {
+	switch members := n.members(t); {
+	case members != nil:
+		return types.Nest(types.Struct, members...)
+	case n.exact && t.Kind == schema.Bytes:
 		return types.Of(types.Bytes)
-	case exact && (t.Kind == schema.Any || t.Kind == schema.Record && len(t.Fields) == 0):
-		return types.Of(types.Variant)
+	case n.exact && (t.Kind == schema.Any || t.Kind == schema.Record):
+		return types.Type{Kind: types.Variant, Numeric: t.Numeric}
 	case t.Kind == schema.Decimal && t.Precision > 0 && t.Precision <= types.MaxPrecision:
 		return types.DecimalOf(t.Precision, t.Scale)
 	case t.Kind == schema.Timestamp, t.Kind == schema.LocalTimestamp:
 		return types.TimestampOf(kinds[t.Kind], max(t.Scale, 3))
 	case t.Kind == schema.List:
-		return types.ArrayOf(typeOf(t.Element, exact))
+		return types.ArrayOf(n.typeOf(t.Element))
 	case t.Kind == schema.Map:
-		return types.Nest(types.Map, types.Member{Type: typeOf(t.Element, exact)})
-	case t.Kind == schema.Record && len(t.Fields) > 0:
-		var members []types.Member
-		for _, f := range t.Fields {
-			members = append(members, types.Member{Name: f.Name, Type: typeOf(f.Type, exact)})
-		}
-		return types.Nest(types.Struct, members...)
+		return types.Nest(types.Map, types.Member{Type: n.typeOf(t.Element)})
 	}
 	return types.Of(cmp.Or(kinds[t.Kind], types.String))
+}
+
+// members returns the members of the ROW for a record, or nil.
+func (n inference) members(t *schema.Type) (members []types.Member) {
+	for _, name := range slices.Sorted(slices.Values(t.Marks)) {
+		if n.marks && t.Field(name) == nil {
+			members = append(members, types.Member{Name: name, Type: types.Of(types.Boolean), IsMark: true})
+		}
+	}
+	for _, f := range t.Fields {
+		members = append(members, types.Member{Name: f.Name, Type: n.typeOf(f.Type)})
+	}
+	return members
 }

@@ -249,6 +249,9 @@ type Expr struct {
 	Site string
 	// Separate is true for a call of Function that shares its result with no other such call.
 	Separate bool
+	// NaNRule may be set for a comparison, also for one with a subquery. It is the rule of package
+	// implied by which the comparison treats NaN.
+	NaNRule string
 	// Listing is set for LISTAGG and ARRAY_AGG.
 	Listing *Listing
 	Query   *Select

@@ -1,5 +1,7 @@
 package syntax
 
+import "github.com/weirstream/weir/internal/contracts/implied"
+
 // In an Expr of the kind Subquery, Text tells how the rows of the query are used. It is one of
 // these constants, or a comparison operator. x < ANY (SELECT ...) has the Text "<", and x in Args.
 // IN is stored as = ANY, and x < ALL (...) as NOT (x >= ANY (...)).
@@ -66,6 +68,9 @@ func (p *parser) subqueryExpr(at Pos, text string, operands ...*Expr) *Expr {
 	}
 	e := p.call(at, text, operands...)
 	e.Kind, e.Query = kind, query
+	if text == "=" { // IN finds its rows as the key of a join does
+		e.NaNRule = implied.NaNGreatest
+	}
 	return e
 }
 
@@ -93,7 +98,12 @@ func (p *parser) quantified(op token, left *Expr) *Expr {
 	case p.accept("ANY", "SOME"):
 		return p.subqueryExpr(op.pos, op.key, left)
 	case p.accept("ALL"):
-		return p.call(op.pos, "NOT", p.subqueryExpr(op.pos, opposites[op.key], left))
+		violated := p.subqueryExpr(op.pos, opposites[op.key], left)
+		// x < NaN and x >= NaN are both false, so the opposite alone would not find that row.
+		if op.key != "=" && op.key != "<>" {
+			violated.NaNRule = implied.NaNHolds
+		}
+		return p.call(op.pos, "NOT", violated)
 	}
 	return nil
 }

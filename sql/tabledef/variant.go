@@ -5,6 +5,8 @@ import (
 
 	"github.com/weirstream/weir/internal/facts/types"
 	"github.com/weirstream/weir/sql/connector"
+	"github.com/weirstream/weir/sql/expr"
+	"github.com/weirstream/weir/sql/function"
 	"github.com/weirstream/weir/sql/syntax"
 )
 
@@ -39,6 +41,19 @@ func isNamed(c syntax.ColumnDef) func(syntax.Name) bool {
 
 // RefuseVariant reports that a format has no type for the column c, which holds a VARIANT.
 func RefuseVariant(report *syntax.Report, at syntax.Pos, c syntax.ColumnDef, format string) {
-	report.Unsupported(at, "a VARIANT in "+format,
-		"declare "+c.Name.Text+" as STRING; write it with JSON_STRING, and read it with PARSE_JSON")
+	advice := "declare " + c.Name.Text + " as STRING; write it with JSON_STRING, and read it with PARSE_JSON"
+	if doubles := c.Type.WithDoubles(); !doubles.Holds(types.Variant) {
+		advice = "declare or cast " + c.Name.Text + " as " + doubles.String() + ", or use DECIMAL for exact numbers"
+	}
+	report.Unsupported(at, "a VARIANT in "+format, advice)
+}
+
+// ReadField returns the expression that reads the column c from the value of a record. Debezium writes
+// a JSON document as a string, which a VARIANT parses. An input file has plain JSON.
+func (t *Table) ReadField(c syntax.ColumnDef) *expr.Expr {
+	field := expr.New(expr.Field, c.Name.Text, c.Type)
+	if t.FromDebezium() && t.File == "" && c.Type.Holds(types.Variant) {
+		return expr.New(expr.Call, function.FromJSONB, c.Type, field)
+	}
+	return field
 }

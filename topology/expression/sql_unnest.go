@@ -30,7 +30,7 @@ func (s *Scope) UnnestSources(p *Program) map[string]*Program {
 	sources, scratch := map[string]*Program{}, NewScope(s.shape)
 	scratch.skipsSecrets = true // these programs never run
 	for field, arg := range args {
-		source, err := scratch.Compile("sql(" + strconv.Quote(arg.Text) + ")")
+		source, err := scratch.Compile("sql(" + strconv.Quote(arg.FullText()) + ")")
 		if err != nil {
 			return nil
 		}

@@ -6,7 +6,7 @@
 //
 // Checkpoints store expressions as text, and a changed text counts as an edit. KAFKA_METADATA is a
 // corrected form of the call METADATA, and checkpoints describe it by that older name too. A job
-// that has stored METADATA thus keeps its state.
+// that has stored METADATA thus keeps its state. The same holds for the rules in nan.go.
 package implied
 
 import "strings"
@@ -35,14 +35,15 @@ func Explicit(name string) string {
 	case KafkaMetadata:
 		return "METADATA"
 	}
-	return name
+	_, operator := Rule(name)
+	return operator
 }
 
 // Described returns text, which contains expressions, in the form that checkpoints store: each of
-// the calls above gets the name that Explicit returns.
+// the calls above gets the name that Explicit returns, and the rules for NaN are left out.
 func Described(text string) string {
 	for _, name := range [...]string{Cast, LenientCast, FromLocal, KafkaMetadata} {
 		text = strings.ReplaceAll(text, name+"(", Explicit(name)+"(")
 	}
-	return text
+	return withoutRules(text)
 }

@@ -47,10 +47,10 @@ func (t Type) Counted() (Type, bool) {
 }
 
 // Same reports whether a and b are equal, at any depth, apart from the type that CountsOf
-// remembers. So the result of COLLECT and a declared MAP<STRING, INT> are the Same, although they
-// differ for the operator ==.
+// remembers, and from Numeric. So the result of COLLECT and a declared MAP<STRING, INT> are the Same,
+// although they differ for the operator ==.
 func Same(a, b Type) bool {
 	sameMember := func(x, y Member) bool { return x.Name == y.Name && Same(x.Type, y.Type) }
-	return a == b ||
+	return a == b || a.Kind == Variant && b.Kind == Variant ||
 		a.IsNested() && a.Kind == b.Kind && a.Key() == b.Key() && slices.EqualFunc(a.Members(), b.Members(), sameMember)
 }

@@ -9,6 +9,9 @@ import (
 type Member struct {
 	Name string
 	Type Type
+	// IsMark is true for a BOOLEAN that a table takes from its Avro schema, and that tells whether a union
+	// has the record of that name. The text of a type does not show it.
+	IsMark bool
 }
 
 // link is a node of the linked list of a type's members. With a slice in its place, == could not
@@ -61,9 +64,14 @@ func (t Type) Written() Type {
 	if t.IsTemporal() || t.Kind == Bytes {
 		return Of(String)
 	}
+	return t.withMembers(Type.Written)
+}
+
+// withMembers returns t with the result of change in place of the type of each member.
+func (t Type) withMembers(change func(Type) Type) Type {
 	members := t.Members()
 	for i, m := range members {
-		members[i].Type = m.Type.Written()
+		members[i].Type = change(m.Type)
 	}
 	if t.Kind == Map {
 		return t.withValues(members[0].Type)
@@ -87,10 +95,10 @@ func (t Type) nestedText() string {
 }
 
 // byMember reports whether a and b are of one kind, and each pair of their members fits. For two
-// maps, the types of the keys must fit too.
+// maps, the types of the keys must fit too. The marks of two different records do not fit.
 func byMember(a, b Type, fits func(a, b Type) bool) bool {
-	return a.Kind == b.Kind &&
-		slices.EqualFunc(a.Members(), b.Members(), func(x, y Member) bool { return fits(x.Type, y.Type) }) &&
+	pairFits := func(x, y Member) bool { return (!x.IsMark || !y.IsMark || x.Name == y.Name) && fits(x.Type, y.Type) }
+	return a.Kind == b.Kind && slices.EqualFunc(a.Members(), b.Members(), pairFits) &&
 		(a.Kind != Map || fits(a.Key(), b.Key()))
 }
 

@@ -56,6 +56,9 @@ type Type struct {
 	// Fine marks a timestamp that keeps more than three digits. It is held as RFC 3339 in UTC with nine
 	// digits, which sorts as text. Any other timestamp has only milliseconds, whatever its Precision.
 	Fine bool
+	// Numeric marks a VARIANT that its schema declares as a number. It keeps its digits in a copy, and
+	// is a DOUBLE wherever a VARIANT is refused. The text of a type does not have the mark.
+	Numeric bool
 	// Precision counts all digits of a decimal, or the digits of a second's fraction.
 	Precision int
 	// Scale counts the digits after the point of a decimal.
@@ -157,6 +160,10 @@ func Common(a, b Type) (Type, bool) {
 	switch {
 	case a == b, a.Kind == Null:
 		return b, b.IsStorable() || b.Kind == Null
+	case a.Kind == Variant:
+		return Of(Variant), true
+	case a.IsNumber() && b.Numeric:
+		return Of(Double), true
 	case b.IsNested():
 		return commonNested(a, b)
 	case a.IsNumber() && b.Kind == Decimal:
@@ -195,12 +202,13 @@ func Castable(from, to Type) bool {
 }
 
 // Insertable reports whether INSERT converts from one type to the other without a CAST. It allows
-// what Assignable does, and also DOUBLE to DECIMAL.
+// what Assignable does, DOUBLE to DECIMAL, and a Numeric VARIANT in place of a DOUBLE.
 func Insertable(from, to Type) bool {
 	if from.IsNested() {
 		return byMember(from, to, Insertable)
 	}
-	return Assignable(from, to) || from.Kind == Double && to.Kind == Decimal
+	return Assignable(from, to) || from.IsNumber() && to.Numeric ||
+		(from.Kind == Double || from.Numeric) && (to.Kind == Decimal || to.Kind == Double)
 }
 
 // Assignable reports whether the target type has the same kind as the source type, or is a wider

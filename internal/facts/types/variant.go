@@ -26,3 +26,11 @@ func (t Type) IsJSON() bool {
 	}
 	return t.IsNumber() || t.Kind == Boolean || t.Kind == String || t.Kind == Variant
 }
+
+// WithDoubles returns t with DOUBLE in place of each Numeric VARIANT.
+func (t Type) WithDoubles() Type {
+	if t.Numeric {
+		return Of(Double)
+	}
+	return t.withMembers(Type.WithDoubles)
+}

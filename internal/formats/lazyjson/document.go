@@ -3,6 +3,7 @@ package lazyjson
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"fmt"
 )
 
@@ -51,8 +52,25 @@ func explain(data []byte, err error) error {
 		return fmt.Errorf("%w; the value seems to start with a Schema Registry prefix (schema ID %d), which format json "+
 			"does not read: use format avro, protobuf or json_schema, or copy the topic with format raw",
 			err, binary.BigEndian.Uint32(data[1:]))
+	case isAtNonFinite(data, err):
+		return fmt.Errorf(`%w; JSON has no number for NaN or an infinity, so the producer must write the string "NaN", `+
+			`"Infinity" or "-Infinity", or null`, err)
 	}
 	return err
+}
+
+// isAtNonFinite reports whether the syntax error is at a word such as NaN or Infinity, which Python
+// and JavaScript libraries write without quotes. The error of nan is at its start or after the n,
+// which might have begun null.
+func isAtNonFinite(data []byte, err error) bool {
+	syntax, ok := errors.AsType[*SyntaxError](err)
+	if !ok || syntax.Offset >= len(data) {
+		return false
+	}
+	start := len(bytes.TrimRight(data[:syntax.Offset], "n"))
+	word := bytes.TrimLeft(data[start:], "+-")
+	word = word[:min(len(word), len("nan"))]
+	return bytes.EqualFold(word, []byte("nan")) || bytes.EqualFold(word, []byte("inf"))
 }
 
 // isUTF16 reports whether data starts with a byte order mark of UTF-16, or with { or [ in either of

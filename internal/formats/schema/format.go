@@ -85,6 +85,10 @@ type Adaptable interface {
 	// As returns the message with the form that v chooses. That form applies to its Type and its
 	// encoders, and to the decoders that have it as DecodeOptions.Reader.
 	As(v View) Message
+}
+
+// Wired is an Adaptable message whose payloads do not name their fields.
+type Wired interface {
 	// Wiring describes how each of the columns is written, by path. Two messages give a row the same
 	// bytes if they agree on those texts, which checkpoints store.
 	Wiring() map[string]string
@@ -98,6 +102,8 @@ type View struct {
 	// OmitsNulls makes an encoder leave out a null even if its field has no presence, so that
 	// consumers read the field's default.
 	OmitsNulls bool
+	// IsKey is true for the keys of records.
+	IsKey bool
 }
 
 // Absent tells how a field is read that a Protobuf payload lacks.

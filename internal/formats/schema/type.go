@@ -1,5 +1,7 @@
 package schema
 
+import "slices"
+
 // Kind is a type without its parameters. The comment of each kind gives its JSON form.
 type Kind uint8
 
@@ -58,6 +60,11 @@ type Type struct {
 	// Verbatim marks an Any whose values a database stores as they are. Without it, a string that holds
 	// an object or an array is parsed for a column of JSON.
 	Verbatim bool `json:"-"`
+	// Numeric marks an Any that is a number, of which a JSON Schema tells neither range nor scale.
+	Numeric bool `json:"-"`
+	// Marks names the records of an Avro union, if their fields alone do not tell them apart. A table
+	// reads each as a BOOLEAN member.
+	Marks []string `json:"-"`
 	// Mixed marks a String that holds times of several forms. Declared lists the source fields from
 	// which a time comes, as SOURCE.FIELD, if their sources declare them as times. Only the types
 	// that the compiler infers have these two, and never those of a parsed schema.
@@ -83,4 +90,16 @@ func (t *Type) Field(name string) *Type {
 		}
 	}
 	return nil
+}
+
+// MarksOf returns the Marks of all the given types, each once.
+func MarksOf(types ...*Type) (marks []string) {
+	for _, t := range types {
+		for _, name := range t.Marks {
+			if !slices.Contains(marks, name) {
+				marks = append(marks, name)
+			}
+		}
+	}
+	return marks
 }

@@ -116,7 +116,7 @@ func (d *Tables) readColumns(r *relation.Relation) {
 		case t.Format == connector.Raw && !t.OnLines():
 			column.Read, t.Fields = tabledef.ReadRaw(d.Binder, def), append(t.Fields, def)
 		default:
-			column.Read, t.Fields = expr.New(expr.Field, def.Name.Text, def.Type), append(t.Fields, def)
+			column.Read, t.Fields = t.ReadField(def), append(t.Fields, def)
 		}
 		// A sink enforces NOT NULL, unless the script has chosen otherwise with OnNull. A schema that is
 		// derived from the columns enforces it too, and would have another encoding without it.

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/internal/facts/types"
+	"github.com/weirstream/weir/sql/bind"
 	"github.com/weirstream/weir/sql/check/clause"
 	"github.com/weirstream/weir/sql/connector"
 	"github.com/weirstream/weir/sql/eventtime"
@@ -187,8 +188,9 @@ func (g *grouping) key(r *relation.Relation, keys []*expr.Expr) (row *expr.Expr,
 		if key.Constant() || g.reads[key.Text] != nil {
 			continue
 		}
-		values = append(values, g.WithoutHop(key))
-		read, name := expr.Stored(key, expr.Part, "KEY", expr.IntLiteral(len(values))), cmp.Or(key.Column, key.Text)
+		value := bind.WithDoubles(key)
+		values = append(values, g.WithoutHop(value))
+		read, name := expr.Stored(value, expr.Part, "KEY", expr.IntLiteral(len(values))), cmp.Or(key.Column, key.Text)
 		if i := slices.IndexFunc(r.Columns, func(c relation.Column) bool { return c.Value.Text == key.Text }); i >= 0 {
 			name = r.Columns[i].Name
 		}

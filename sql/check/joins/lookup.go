@@ -50,6 +50,7 @@ func CheckLookup(b *clause.Builder, q clause.Context, def *syntax.Join, left, ri
 		return nil
 	}
 
+	on = likeKeys(j, on)
 	k.On = pairCondition(b.Binder, without(on, addLookupKeys(k, j, on)))
 	// ON gives no key that depends on the row, so an inner join looks for one in WHERE.
 	if !k.Outer && !slices.ContainsFunc(k.By, func(part relation.Column) bool { return !part.Value.Constant() }) {

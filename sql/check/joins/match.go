@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/contracts/implied"
 	"github.com/weirstream/weir/internal/facts/types"
 	"github.com/weirstream/weir/sql/bind"
 	"github.com/weirstream/weir/sql/check/clause"
@@ -21,18 +22,28 @@ import (
 // They are sorted, so that their order in the query may change without a loss of state.
 func comparisons(j *relation.Join, conditions []*expr.Expr) (all []relation.Comparison) {
 	for _, e := range conditions {
-		switch {
-		case e.Op != expr.Call || expr.Mirrored[e.Name] == "":
+		switch op := e.Operator(); {
+		case expr.Mirrored[op] == "":
 		case j.Left.Has(e.Args[0]) && j.Right.Has(e.Args[1]):
-			all = append(all, relation.Comparison{Of: e, Left: e.Args[0], Right: e.Args[1], Op: expr.Mirrored[e.Name]})
+			all = append(all, relation.Comparison{Of: e, Left: e.Args[0], Right: e.Args[1], Op: expr.Mirrored[op]})
 		case j.Left.Has(e.Args[1]) && j.Right.Has(e.Args[0]):
-			all = append(all, relation.Comparison{Of: e, Left: e.Args[1], Right: e.Args[0], Op: e.Name})
+			all = append(all, relation.Comparison{Of: e, Left: e.Args[1], Right: e.Args[0], Op: op})
 		}
 	}
 	slices.SortFunc(all, func(a, b relation.Comparison) int {
 		return cmp.Or(cmp.Compare(a.Left.Text, b.Left.Text), cmp.Compare(a.Right.Text, b.Right.Text))
 	})
 	return all
+}
+
+// likeKeys returns the conditions of ON, in which each equality of the two sides matches NaN with
+// NaN, as a key does. The result of a join thus does not depend on which equalities become its key.
+func likeKeys(j *relation.Join, on []*expr.Expr) []*expr.Expr {
+	ruled := slices.Clone(on)
+	for _, c := range keyEqualities(j, on) {
+		ruled[slices.Index(on, c.Of)] = expr.WithNaNRule(implied.NaNGreatest, c.Of)
+	}
+	return ruled
 }
 
 // matching holds the join keys that some conditions give, and the conditions that need no further
@@ -68,6 +79,7 @@ func (m *matching) addKey(c relation.Comparison) {
 // An inner join uses the conditions of WHERE only if ON is not enough, or gives an interval join no
 // key. Otherwise an edit of WHERE would change the key of the join's state.
 func match(b *clause.Builder, j *relation.Join, at syntax.Pos, on []*expr.Expr, where func() []*expr.Expr) bool {
+	on = likeKeys(j, on)
 	m := matchingOf(j, on)
 	if j.Type == syntax.Inner && (m == nil || j.Kind == relation.Interval && m.left == nil) {
 		m = matchingOf(j, slices.Concat(on, where()))

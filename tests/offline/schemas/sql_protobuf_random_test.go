@@ -13,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bufbuild/protocompile"
 	"google.golang.org/protobuf/encoding/protodelim"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -208,10 +207,7 @@ func withExactNumbers(value any) any {
 
 func TestSQLAgreesWithTheProtobufRuntime(t *testing.T) {
 	text := everyType()
-	resolver := &protocompile.SourceResolver{Accessor: protocompile.SourceAccessorFromMap(map[string]string{"m": text})}
-	files, err := (&protocompile.Compiler{Resolver: protocompile.WithStandardImports(resolver)}).Compile(t.Context(), "m")
-	must(t, err)
-	descriptor := files[0].Messages().ByName("M")
+	descriptor := compileProto(t, text, "M")
 
 	for seed, model := range []tableModel{{}, {asInFlink: true}, {readDefaults: true}, {true, true}} {
 		t.Run(fmt.Sprintf("%+v", model), func(t *testing.T) {

@@ -2,7 +2,6 @@ package avro
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -13,7 +12,8 @@ import (
 
 // The branch of a union is known in two cases. A value that a job has copied has it in its trace. And
 // a computed value may name it, as {"Closed": {"ticket": "a"}} does, like a member of Protobuf's
-// oneof. In all other cases, union.go goes by the value.
+// oneof, or mark it, as in {"Closed": true, "ticket": "a"}; see columns.go. In all other cases,
+// union.go goes by the value.
 
 // Guide is what an encoder knows about a value besides its JSON.
 type Guide struct {
@@ -37,7 +37,8 @@ type GuidedEncoder interface {
 type leniency struct {
 	// dropsNulls ignores a null in a field that the record lacks.
 	dropsNulls bool
-	// unquotes reads a string as the JSON of another type. A union of unlike types is a STRING.
+	// unquotes reads a string as the JSON of another type. A union of unlike types is a STRING, and
+	// so is a record without fields or within itself.
 	unquotes bool
 }
 
@@ -87,19 +88,61 @@ func (e *encoder) choice(dst []byte, n *node, value []byte, depth int) ([]byte, 
 
 	traced, _ := e.guide.Trace.open()
 	e.lenient.dropsNulls = outer.dropsNulls || e.guide.IsPadded || len(traced) > 0
-	if len(traced) > 0 && value[0] != 'n' {
+	if value[0] == '{' && n.branchOfMember(firstName(value)) >= 0 {
+		return e.named(dst, n, value, depth)
+	}
+	// A later member that names a branch is an unknown field here.
+	out, err := e.unnamed(dst, n, value, depth)
+	if err != nil && value[0] == '{' && e.retries >= 0 && namesBranch(n, value) {
+		e.retries -= len(value)
+		return e.named(dst, n, value, depth)
+	}
+	return out, err
+}
+
+// unnamed appends a value that names no branch.
+func (e *encoder) unnamed(dst []byte, n *node, value []byte, depth int) ([]byte, error) {
+	if traced, _ := e.guide.Trace.open(); len(traced) > 0 && value[0] != 'n' {
 		return e.traced(dst, n, string(traced), value, depth)
 	}
-	if value[0] != '{' || n.branchOfMember(firstName(value)) < 0 {
-		return e.union(dst, n, value, depth)
-	}
-	switch i, inner, err := namedBranch(n, value); {
+	e.lenient.unquotes = false // it would make more branches fit
+	return e.union(dst, n, value, depth)
+}
+
+// named appends an object with members that are named after branches.
+func (e *encoder) named(dst []byte, n *node, object []byte, depth int) ([]byte, error) {
+	s, err := selectionIn(n, object)
+	traced, _ := e.guide.Trace.open()
+	switch {
 	case err != nil:
 		return dst, err
-	case i >= 0:
-		return e.part(appendInt(dst, i), n.branches[i], inner, nil, depth)
+	case s.index >= 0:
+		trace := e.guide.Trace
+		if len(traced) == 0 || n.branchNamed(string(traced)) != s.index {
+			trace = nil
+		}
+		e.lenient = leniency{dropsNulls: e.lenient.dropsNulls || s.isMarked, unquotes: e.guide.IsPadded}
+		return e.part(appendInt(dst, s.index), n.branches[s.index], s.value, trace, depth)
+	case len(traced) > 0 || s.excluded != nil || len(s.value) > len("{}"):
+		return e.unmarked(dst, n, s, depth)
+	case !n.nullable():
+		return dst, fmt.Errorf("each member is null, but %s takes no null; set one", n)
 	}
-	return e.union(dst, n, value, depth)
+	return appendInt(dst, n.branchNamed(kindNames[kindNull])), nil
+}
+
+// unmarked appends the fields of an object that selects no branch. They may belong to a record that has
+// no member, but not to one whose mark is false.
+func (e *encoder) unmarked(dst []byte, n *node, s selection, depth int) ([]byte, error) {
+	out, err := e.unnamed(dst, n, s.value, depth)
+	if err != nil {
+		return dst, fmt.Errorf("no member selects a branch, and the other members fit none: %w", err)
+	}
+	written := cursor{data: out[len(dst):]}
+	if i, _ := written.index(len(n.branches)); slices.Contains(s.excluded, i) {
+		return dst, fmt.Errorf("no member selects a branch of %s; set one", n)
+	}
+	return out, nil
 }
 
 // traced appends a value that had the type with the given name in its source.
@@ -126,42 +169,65 @@ func (e *encoder) traced(dst []byte, n *node, name string, value []byte, depth i
 }
 
 // firstName returns the name of an object's first member, if that has no escapes. It spares most
-// objects the pass of namedBranch.
+// objects the pass of selectionIn.
 func firstName(object []byte) string {
 	_, rest, _ := bytes.Cut(object, []byte{'"'})
 	name, _, _ := bytes.Cut(rest, []byte{'"'})
 	return string(name)
 }
 
-var errNoBranchName = errors.New("the member names no branch")
+// namesBranch reports whether some member of an object is named after a branch of n.
+func namesBranch(n *node, object []byte) (found bool) {
+	// Encoding a branch reports invalid JSON.
+	_ = lazyjson.Members(object, func(name, _ []byte) error {
+		found = found || n.branchOfMember(string(name)) >= 0
+		return nil
+	})
+	return found
+}
 
-// namedBranch returns the branch that an object names, and the value of that member. The index is -1
-// unless all members are named after branches. If all are null, it is that of the branch null.
-func namedBranch(n *node, object []byte) (index int, value []byte, err error) {
-	index, value = -1, jsonNull
-	stopped := lazyjson.Members(object, func(name, member []byte) error {
+// selection is what the members of an object tell about the branch of a union.
+type selection struct {
+	// index is that of the branch whose member has a value, or whose mark is true. It is -1 without one.
+	index    int
+	isMarked bool
+	// value is that value. Without one, it is an object of the members that name no branch.
+	value []byte
+	// excluded has the branches whose marks are false.
+	excluded []int
+}
+
+func selectionIn(n *node, object []byte) (selection, error) {
+	s, fields, setField := selection{index: -1}, []byte{'{'}, ""
+	err := lazyjson.Members(object, func(name, member []byte) error {
 		i := n.branchOfMember(string(name))
+		isMark := i >= 0 && n.branches[i].isObject() && (member[0] == 't' || member[0] == 'f')
 		switch {
 		case i < 0:
-			return errNoBranchName
+			fields = append(append(append(lazyjson.AppendQuoted(fields, name), ':'), member...), ',')
+			if member[0] != 'n' {
+				setField = string(name)
+			}
 		case member[0] == 'n':
-		case index >= 0:
-			err = fmt.Errorf("both %s and %s are set, but a union takes one; make the other null",
-				n.branches[index].label(), name)
+		case isMark && member[0] == 'f':
+			s.excluded = append(s.excluded, i)
+		case s.index >= 0:
+			return bothSet(n.branches[s.index], string(name))
 		default:
-			index, value = i, member
+			s.index, s.isMarked, s.value = i, isMark, member
 		}
 		return nil
 	})
-	switch {
-	case stopped != nil: // encoding a branch reports invalid JSON
-		return -1, nil, nil
-	case index >= 0:
-		return index, value, err
-	case !n.nullable():
-		return -1, nil, fmt.Errorf("each member is null, but %s takes no null; set one", n)
+	if s.index < 0 || s.isMarked {
+		s.value = logical.CloseWith(fields, '}')
+	} else if err == nil && setField != "" {
+		err = bothSet(n.branches[s.index], setField)
 	}
-	return n.branchNamed(kindNames[kindNull]), value, nil
+	return s, err
+}
+
+func bothSet(branch *node, other string) error {
+	return fmt.Errorf("both %s and %s are set, but a union takes one; make the other null", branch.label(), other)
 }
 
 // part appends a field, an element or a branch, which has the given trace.

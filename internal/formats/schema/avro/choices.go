@@ -142,8 +142,8 @@ func (n *node) includes(other *node) bool {
 	})
 }
 
-// isNamedBy reports whether n has a choice of branches, and each field of t is named after one.
+// isNamedBy reports whether n has a choice of branches, and a field of t is named after one.
 func (n *node) isNamedBy(t *schema.Type) bool {
-	return n.isChoice() && len(t.Fields) > 0 &&
-		!slices.ContainsFunc(t.Fields, func(f schema.Field) bool { return n.branchOfMember(f.Name) < 0 })
+	return n.isChoice() &&
+		slices.ContainsFunc(t.Fields, func(f schema.Field) bool { return n.branchOfMember(f.Name) >= 0 })
 }

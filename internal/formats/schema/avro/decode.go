@@ -98,6 +98,8 @@ func (d *decoder) value(dst []byte, s *step, depth int) []byte {
 		return d.record(dst, s, depth+1)
 	case kindArray, kindMap:
 		return d.collection(dst, s, depth+1)
+	case formRow:
+		return d.row(dst, s, depth)
 	}
 	return dst
 }

@@ -55,7 +55,7 @@ func (e *encoder) Encode(dst, value []byte) ([]byte, error) {
 
 // EncodeGuided implements GuidedEncoder.
 func (e *encoder) EncodeGuided(dst, value []byte, g Guide) ([]byte, error) {
-	e.guide = g
+	e.guide, e.lenient = g, leniency{unquotes: g.IsPadded}
 	e.limit, e.retries = len(dst)+schema.MaxDecodedBytes, minRetryBytes+retryFactor*len(value)
 	value = lazyjson.Trim(value)
 	if len(value) == 0 {
@@ -74,7 +74,7 @@ func (e *encoder) value(dst []byte, n *node, value []byte, depth int) ([]byte, e
 	case len(dst) > e.limit:
 		return dst, errTooLarge
 	case n.logical != logicalNone:
-		return encodeAnnotated(dst, n, value)
+		return e.annotated(dst, n, value)
 	case n.kind < kindArray: // a primitive, a fixed or an enum
 		return encodePlain(dst, n, value)
 	case n.isChoice():
@@ -176,7 +176,7 @@ func (e *encoder) unknownMember(name, value []byte) error {
 // its default, or else null if its type allows that.
 func (e *encoder) field(dst []byte, f *field, value []byte, depth int) ([]byte, error) {
 	switch {
-	case value != nil && len(e.guide.Trace) > 0:
+	case value != nil && (len(e.guide.Trace) > 0 || e.lenient.unquotes && value[0] == '"'):
 		return e.part(dst, f.typ, value, e.guide.Trace.field(f.name), depth)
 	case value != nil:
 		return e.value(dst, f.typ, value, depth)

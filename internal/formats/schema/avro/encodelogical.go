@@ -9,6 +9,18 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema/logical"
 )
 
+// annotated appends a value of a logical type. A TIMESTAMP of SQL has no offset. It counts as UTC where
+// the schema has an instant, as it does in a source.
+func (e *encoder) annotated(dst []byte, n *node, value []byte) ([]byte, error) {
+	out, err := encodeAnnotated(dst, n, value)
+	if err != nil && n.logical == logicalTimestamp && e.guide.IsPadded {
+		if count, notLocal := logical.ParseLocalTimestamp(value, n.scale); notLocal == nil {
+			return binary.AppendVarint(dst, count), nil
+		}
+	}
+	return out, err
+}
+
 // encodeAnnotated appends a value of a logical type.
 func encodeAnnotated(dst []byte, n *node, value []byte) ([]byte, error) {
 	switch n.logical {

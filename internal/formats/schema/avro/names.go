@@ -22,7 +22,7 @@ func (m *message) Branches() (branches []schema.Message) {
 		if b.kind == kindNull {
 			branches = append(branches, nil)
 		} else {
-			branches = append(branches, newMessage(m.root, b))
+			branches = append(branches, newMessage(m.root, b, m.columns))
 		}
 	}
 	return branches

@@ -26,6 +26,8 @@ const (
 	kindMap
 	kindRecord
 	kindUnion
+	// formRow is no type, but the form of a step that shows the branch of a union; see columns.go.
+	formRow
 )
 
 var kindNames = [...]string{
@@ -61,6 +63,10 @@ type node struct {
 	defaultSymbol string
 	// positions has the index of each field or symbol.
 	positions map[string]int
+	// isBound marks the copy of a type that has been bound to a column. members then has an entry for
+	// each branch of a union, if the column names any; see columns.go.
+	isBound bool
+	members []rowMember
 }
 
 type field struct {

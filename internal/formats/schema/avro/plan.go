@@ -31,6 +31,8 @@ type step struct {
 	filled []missingField
 	// name is the full name of a record: the reader's, if that has renamed it.
 	name string
+	// lead is the start of the object of a step with formRow.
+	lead string
 }
 
 // member is a field of the writer's record.
@@ -77,7 +79,7 @@ func (m *message) newDecoder(o schema.DecodeOptions) (*decoder, error) {
 		if !ok {
 			return nil, errOtherFormat
 		}
-		reader = other.root
+		reader = other.bound
 	}
 	p := planner{steps: map[pair]*step{}}
 	root := p.root(m.root, reader, o.Fields)
@@ -139,6 +141,9 @@ func (p *planner) resolve(writer, reader *node) (pair, bool) {
 
 // step compiles a value. reader may be nil.
 func (p *planner) step(writer, reader *node) *step {
+	if reader != nil && reader.members != nil && writer.kind != kindUnion && writer.kind != kindNull {
+		return p.rowStep(writer, reader)
+	}
 	types, ok := p.resolve(writer, reader)
 	if !ok || p.steps[types] != nil {
 		return p.steps[types]
@@ -223,7 +228,11 @@ func (p *planner) record(s *step, reader *node, wanted func(name string) bool) {
 		}
 	}
 	for _, f := range missing {
-		if f.hasDefault && wanted(f.name) {
+		switch {
+		case !f.hasDefault || !wanted(f.name):
+		case f.typ.isBound:
+			p.unfilled = append(p.unfilled, missingField{s, f, p.step(f.typ, f.typ)})
+		default:
 			p.unfilled = append(p.unfilled, missingField{s, f, p.step(f.typ, nil)})
 		}
 	}

@@ -31,9 +31,7 @@ func (r *reasons) check(path string, n *node, t *schema.Type) {
 		return
 	}
 	if n.isNamedBy(t) {
-		for _, f := range t.Fields {
-			r.check(join(path, f.Name), n.branches[n.branchOfMember(f.Name)], f.Type)
-		}
+		r.checkMembers(path, n, t)
 		return
 	}
 	candidates := slices.DeleteFunc(slices.Clone(n.alternatives()), func(b *node) bool { return !takes(b, t) })
@@ -51,6 +49,19 @@ func (r *reasons) check(path string, n *node, t *schema.Type) {
 	case candidates[0].isObject() && t.Kind == schema.Record:
 		r.checkNames(path, candidates, t)
 		r.checkFields(path, candidates[0], t)
+	}
+}
+
+// checkMembers checks a record that names branches of the union n. Each of its other fields must belong
+// to a record of n.
+func (r *reasons) checkMembers(path string, n *node, t *schema.Type) {
+	for _, f := range t.Fields {
+		switch i := n.branchOfMember(f.Name); {
+		case i >= 0 && f.Type != nil && !isMark(n.branches[i], f.Type):
+			r.check(join(path, f.Name), n.branches[i], f.Type)
+		case i < 0 && !slices.ContainsFunc(n.branches, func(b *node) bool { return b.field(f.Name) != nil }):
+			r.add(join(path, f.Name), "%v", errUnknownField)
+		}
 	}
 }
 
@@ -88,7 +99,10 @@ func (r *reasons) checkFields(path string, n *node, t *schema.Type) {
 // ranges and the content of strings.
 func takes(n *node, t *schema.Type) bool {
 	// The kinds from kindArray on are the containers. An array takes a list. A map and a record
-	// each take both kinds of JSON object.
+	// each take both kinds of JSON object. SQL has no ROW without members, so such a record is a STRING.
+	if n.isObject() && len(n.fields) == 0 && t.Kind == schema.String {
+		return true
+	}
 	if n.logical == logicalNone && n.kind >= kindArray {
 		return n.kind == kindArray && t.Kind == schema.List ||
 			n.kind != kindArray && (t.Kind == schema.Map || t.Kind == schema.Record)

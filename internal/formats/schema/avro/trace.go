@@ -27,6 +27,9 @@ func NewTracer(writer schema.Message, o schema.DecodeOptions) *Tracer {
 	if !isAvro {
 		return nil
 	}
+	if reader, ok := o.Reader.(*message); ok { // a trace follows the types, and not the columns
+		o.Reader = reader.As(schema.View{})
+	}
 	d, err := m.newDecoder(o)
 	if err != nil {
 		return nil
@@ -146,6 +149,16 @@ func (t Trace) field(name string) Trace {
 	return nil
 }
 
+// member returns the trace of a member of a ROW, which is a field, or is named after the branch that
+// has the trace t; see columns.go.
+func (t Trace) member(name string) Trace {
+	own, _ := t.open()
+	if part := t.field(name); part != nil || name != string(own) && name != shortName(string(own)) {
+		return part
+	}
+	return t
+}
+
 // entries returns the traces of the values of a map by their keys, or nil for the empty trace.
 func (t Trace) entries() (byKey map[string]Trace) {
 	for _, parts := t.open(); parts.err == nil && parts.remaining() > 0; {
@@ -188,7 +201,7 @@ func (c *Copy) Add(to, from []string) {
 func (c *Copy) AppendTrace(dst []byte, source Trace) []byte {
 	if c.Fields == nil {
 		for _, name := range c.From {
-			source = source.field(name)
+			source = source.member(name)
 		}
 		return append(dst, source...)
 	}

@@ -58,13 +58,20 @@ func (b *typeBuilder) build(n *node, levels int) *schema.Type {
 
 func (b *typeBuilder) union(n *node, levels int) *schema.Type {
 	var types []*schema.Type
-	for _, branch := range n.branches {
-		if branch.kind != kindNull {
+	for i, branch := range n.branches {
+		switch {
+		case branch.kind == kindNull:
+		case n.members != nil:
+			types = append(types, rowType(branch, n.members[i], b.build(branch, levels)))
+		default:
 			types = append(types, b.build(branch, levels))
 		}
 	}
 	t := merge(types)
 	t.Nullable = n.nullable()
+	if t.Kind == schema.Record && n.isChoice() && n.members == nil {
+		t.Marks = n.neededMarks()
+	}
 	return t
 }
 
@@ -125,7 +132,7 @@ func merge(types []*schema.Type) *schema.Type {
 	case schema.List, schema.Map:
 		merged.Element = merge(elements)
 	case schema.Record:
-		merged.Fields = mergeFields(types)
+		merged.Fields, merged.Marks = mergeFields(types), schema.MarksOf(types...)
 	}
 	return merged
 }

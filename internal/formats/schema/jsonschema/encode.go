@@ -18,18 +18,25 @@ import (
 )
 
 // encoder implements schema.Encoder.
-type encoder struct{ schema *validator.Schema }
+type encoder struct {
+	fitter fitter
+	// fitsFirst is false as long as each value has been valid as it is, which spares it the fitting. The
+	// payload of a value is the same either way.
+	fitsFirst bool
+	// compact is scratch memory for a value that is fitted.
+	compact []byte
+}
 
 // NewEncoder implements schema.Message.
 func (m *message) NewEncoder() (schema.Encoder, error) {
 	if m.badPattern != nil {
 		return nil, m.badPattern
 	}
-	return encoder{m.selected}, nil
+	return &encoder{fitter: fitter{message: m}, fitsFirst: AddsOffsets(m)}, nil
 }
 
 // Encode implements schema.Encoder.
-func (e encoder) Encode(dst, value []byte) ([]byte, error) {
+func (e *encoder) Encode(dst, value []byte) ([]byte, error) {
 	if len(value) > schema.MaxDecodedBytes {
 		return dst, errTooLarge
 	}
@@ -41,14 +48,42 @@ func (e encoder) Encode(dst, value []byte) ([]byte, error) {
 	if err != nil {
 		return dst, err
 	}
-	tree, err := validator.UnmarshalJSON(bytes.NewReader(value))
+	if !e.fitsFirst && validate(all{e.fitter.selected}, value) == nil {
+		return out, nil
+	}
+
+	e.compact = append(e.compact[:0], out[len(dst):]...)
+	if out, err = e.appendFitted(dst, false); err == nil {
+		e.fitsFirst = true
+		return out, nil
+	}
+	if out, again := e.appendFitted(dst, true); again == nil {
+		return out, nil
+	}
+	return dst, err
+}
+
+// appendFitted appends the fitted form of e.compact, and validates it.
+func (e *encoder) appendFitted(dst []byte, dropsAllNulls bool) ([]byte, error) {
+	out, err := e.fitter.fitted(dst, e.compact, dropsAllNulls)
 	if err != nil {
 		return dst, err
 	}
-	if invalid, ok := errors.AsType[*validator.ValidationError](e.schema.Validate(tree)); ok {
-		return dst, explain(invalid, tree)
+	return out, validate(all{e.fitter.selected}, out[len(dst):])
+}
+
+// validate returns an error unless value, which is valid JSON, satisfies schemas.
+func validate(schemas all, value []byte) error {
+	tree, err := validator.UnmarshalJSON(bytes.NewReader(value))
+	if err != nil {
+		return err
 	}
-	return out, nil
+	for _, s := range schemas {
+		if invalid, ok := errors.AsType[*validator.ValidationError](s.Validate(tree)); ok {
+			return explain(invalid, tree)
+		}
+	}
+	return nil
 }
 
 // violation is one cause of a failed validation. The library's own messages are not used, because

@@ -1,8 +1,8 @@
 // Package jsonschema is the JSON Schema format: drafts 4 to 2020-12, and draft 7 by default.
 //
 // A payload is JSON already, so the decoder only checks its syntax, converts the decimals of Kafka
-// Connect, and copies it. The encoder validates each value against the schema. No number passes
-// through a float.
+// Connect, and copies it. The encoder fits each value to the schema (fit.go), and validates it. No
+// number passes through a float.
 //
 // "The library" is the imported validator. Types, comparisons and derived schemas work on variants.
 // A variant is one way to satisfy a schema, with one choice from each oneOf and anyOf (variant.go).
@@ -151,12 +151,21 @@ type message struct {
 	*parsed
 	selected *validator.Schema
 	typ      func() *schema.Type
+	// view has the columns of a table, which only an encoder and Refuses need.
+	view schema.View
 }
 
 func (p *parsed) message(s *validator.Schema) *message {
 	m := &message{parsed: p, selected: s}
 	m.typ = sync.OnceValue(func() *schema.Type { return m.newWalker().typeOf(all{s}, 0) })
 	return m
+}
+
+// As implements schema.Adaptable.
+func (m *message) As(v schema.View) schema.Message {
+	bound := *m
+	bound.view = v
+	return &bound
 }
 
 // Name implements schema.Message.

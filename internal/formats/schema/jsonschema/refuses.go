@@ -25,7 +25,13 @@ func reason(path, format string, args ...any) string {
 
 // Refuses implements schema.Message.
 func (m *message) Refuses(t *schema.Type) []string {
-	return m.newWalker().refuses("", all{m.selected}, t)
+	return refusal{m.newWalker(), m}.refuses("", all{m.selected}, t)
+}
+
+// refusal is the walk of Refuses.
+type refusal struct {
+	*walker
+	message *message
 }
 
 // typesOf returns the JSON types of the values of t that are not null.
@@ -51,7 +57,7 @@ func typesOf(t *schema.Type) jsonTypes {
 // none if t is unknown, if there are no schemas, or if the walker has exceeded maxSteps, its limit
 // of work for one schema. If several variants allow the JSON type of t, it checks only the names of
 // fields.
-func (w *walker) refuses(path string, schemas all, t *schema.Type) []string {
+func (w refusal) refuses(path string, schemas all, t *schema.Type) []string {
 	if t == nil || t.Kind == schema.Any || len(schemas) == 0 || w.exhausted() {
 		return nil
 	}
@@ -65,6 +71,8 @@ func (w *walker) refuses(path string, schemas all, t *schema.Type) []string {
 		types = fractions
 	}
 	switch candidates := allowing(variants, types); {
+	case w.message.isNumberFor(variants, t):
+		return nil
 	case len(candidates) == 0:
 		return []string{reason(path, "the stream has %s, but the schema has %s", types, allowedBy(variants))}
 	case len(candidates) > 1:
@@ -88,7 +96,7 @@ func unknownFields(path string, candidates []variant, t *schema.Type) (reasons [
 // variantRefuses checks t against v, the only variant that allows its JSON type: the scale of a
 // decimal, the elements of a list or a map, and the fields of a record. The keys of a map are
 // unknown, so its values are checked only if v declares no properties.
-func (w *walker) variantRefuses(path string, v variant, t *schema.Type) (reasons []string) {
+func (w refusal) variantRefuses(path string, v variant, t *schema.Type) (reasons []string) {
 	switch t.Kind {
 	case schema.Decimal:
 		if own := w.numberType(v); own.Kind == schema.Decimal && t.Scale > own.Scale {

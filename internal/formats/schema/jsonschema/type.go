@@ -113,7 +113,7 @@ func (w *walker) numberType(v variant) *schema.Type {
 	if name := unquoted(w.texts.keyword(v, connectType)); name == "float32" || name == "float64" {
 		return &schema.Type{Kind: schema.Float}
 	}
-	return &schema.Type{Kind: schema.Any}
+	return &schema.Type{Kind: schema.Any, Numeric: true}
 }
 
 // digitCount returns a precision or a scale, and 0 for one that is absent or not valid.
@@ -151,15 +151,19 @@ func union(a, b *schema.Type) *schema.Type {
 	t := &schema.Type{Kind: a.Kind, Nullable: a.Nullable || b.Nullable}
 	switch {
 	case a.Kind != b.Kind || a.Scale != b.Scale || a.Precision != b.Precision:
-		t.Kind = schema.Any
+		t.Kind, t.Numeric = schema.Any, isNumber(a) && isNumber(b)
 	case a.Kind == schema.Record:
 		t.Fields = unionOfFields(a.Fields, b.Fields)
 	case a.Element != nil:
 		t.Element = union(a.Element, b.Element)
 	default:
-		t.Precision, t.Scale = a.Precision, a.Scale
+		t.Precision, t.Scale, t.Numeric = a.Precision, a.Scale, a.Numeric && b.Numeric
 	}
 	return t
+}
+
+func isNumber(t *schema.Type) bool {
+	return t.Numeric || t.Kind == schema.Int || t.Kind == schema.Float || t.Kind == schema.Decimal
 }
 
 // unionOfFields makes the fields nullable that only one side has.

@@ -220,6 +220,11 @@ func (v variant) declares(name string) bool {
 	return slices.ContainsFunc(v, func(s *validator.Schema) bool { return s.Properties[name] != nil })
 }
 
+// checksFormat reports whether the library validates the keyword format of v, as up to draft 7.
+func (v variant) checksFormat() bool {
+	return slices.ContainsFunc(v, func(s *validator.Schema) bool { return s.Format != nil })
+}
+
 func (v variant) required() (names []string) {
 	for _, s := range v {
 		names = append(names, s.Required...)

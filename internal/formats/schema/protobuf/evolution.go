@@ -179,6 +179,33 @@ func (m *message) Missing(writer schema.Message) (names []string) {
 	return names
 }
 
+// KeepsColumns reports whether each column of earlier, a bound Protobuf message, is still a field of
+// latest, under any name.
+func KeepsColumns(earlier, latest schema.Message) bool {
+	return keepsFields(messagePair{descriptorOf(latest), descriptorOf(earlier)}, viewOf(earlier).Columns)
+}
+
+// keepsFields reports whether the writer has a value for each field of the reader that want declares.
+func keepsFields(messages messagePair, want *schema.Type) bool {
+	for r := range each(messages.reader.Fields()) {
+		column, w := wantedField(want, string(r.Name())), messages.writer.Fields().ByNumber(r.Number())
+		if column == nil {
+			continue
+		}
+		if w == nil || !convertible(w, r) {
+			return false
+		}
+		column = wantedValue(r, column)
+		if r.IsMap() {
+			w, r = w.MapValue(), r.MapValue()
+		}
+		if !convertible(w, r) || r.Message() != nil && !keepsFields(messagePair{w.Message(), r.Message()}, column) {
+			return false
+		}
+	}
+	return true
+}
+
 // rootPath is the path of the whole value in a reason.
 const rootPath = "the value"
 

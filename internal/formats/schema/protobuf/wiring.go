@@ -20,7 +20,7 @@ var encodings = map[protoreflect.Kind]string{
 	protoreflect.Sfixed32Kind: "fixed32", protoreflect.Sfixed64Kind: "fixed64",
 }
 
-// Wiring implements schema.Adaptable.
+// Wiring implements schema.Wired.
 func (m *message) Wiring() map[string]string {
 	all := map[string]string{}
 	addWiring(all, "", m.descriptor, m.view.Columns)

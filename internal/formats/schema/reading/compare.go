@@ -29,6 +29,8 @@ type Difference struct {
 	Reason string
 	// IsNew is true if the old schema lacks the field. IsEarlier is true for a result of Earlier.
 	IsNew, IsEarlier bool
+	// IsOfColumn is true if the cause is the type of a column, and not the schema.
+	IsOfColumn bool
 }
 
 // Name returns the path, with dots between its names.

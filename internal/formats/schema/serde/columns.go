@@ -17,15 +17,17 @@ import (
 func (o Options) bind(m schema.Message) schema.Message {
 	o.View.OmitsNulls = o.View.Columns != nil && !o.Key
 	if adaptable, ok := m.(schema.Adaptable); ok && o.View != (schema.View{}) {
+		o.View.IsKey = o.Key
 		return adaptable.As(o.View)
 	}
 	return m
 }
 
 // checkColumns returns an error unless each of o.View.Columns fits its field in t, which is the type
-// of a bound message. The schema may have further fields.
+// of a bound message. The schema may have further fields. Columns only choose the form of Avro's unions,
+// and a column without a field is null there.
 func (o Options) checkColumns(t *schema.Type) error {
-	if o.View.Columns == nil {
+	if o.View.Columns == nil || o.Format == Avro {
 		return nil
 	}
 	if !slices.Contains([]schema.Kind{schema.Record, schema.Map, schema.Any}, t.Kind) {

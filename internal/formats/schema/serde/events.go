@@ -63,7 +63,8 @@ func union(a, b *schema.Type) *schema.Type {
 	if a.Kind != b.Kind {
 		return t
 	}
-	t.Kind, t.Scale = a.Kind, max(a.Scale, b.Scale)
+	t.Kind, t.Scale, t.Numeric = a.Kind, max(a.Scale, b.Scale), a.Numeric && b.Numeric
+	t.Marks = schema.MarksOf(a, b)
 	if a.Precision > 0 && b.Precision > 0 {
 		t.Precision = max(a.Precision-a.Scale, b.Precision-b.Scale) + t.Scale
 	}

@@ -68,7 +68,7 @@ func (c *Catalog) Reader(ctx context.Context, o Options) (*Reader, error) {
 	if err := r.describe(); err != nil {
 		return nil, err
 	}
-	if err := o.checkColumns(r.typ); err != nil {
+	if err := r.fitColumns(ctx, c); err != nil {
 		return nil, err
 	}
 	r.types = withBranches(r.messages)
@@ -250,7 +250,7 @@ func (r *Reader) addNew(s schema.Schema) {
 
 // named returns the reader message with exactly the given full name, or nil.
 func (r *Reader) named(name string) schema.Message {
-	for _, m := range r.messages {
+	for _, m := range slices.Concat(r.messages, r.types) {
 		if m.Name() == name {
 			return m
 		}

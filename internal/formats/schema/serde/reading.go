@@ -1,6 +1,7 @@
 package serde
 
 import (
+	"github.com/weirstream/weir/internal/formats/schema/avro"
 	"github.com/weirstream/weir/internal/formats/schema/reading"
 	"github.com/weirstream/weir/internal/formats/schema/registry"
 )
@@ -18,4 +19,16 @@ func (r *Reader) Reading() *reading.Schema {
 		}
 	}
 	return s
+}
+
+// BranchMembers returns the members of the table's columns that are named after the branches of Avro
+// unions. r may be nil.
+func (r *Reader) BranchMembers() (all []avro.BranchMember) {
+	if r == nil {
+		return nil
+	}
+	for _, m := range r.messages {
+		all = append(all, avro.BranchMembers(m)...)
+	}
+	return all
 }

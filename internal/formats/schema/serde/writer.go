@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/formats/schema/jsonschema"
 	"github.com/weirstream/weir/internal/formats/schema/registry"
 )
 
@@ -62,6 +63,10 @@ func (c *Catalog) Writer(ctx context.Context, o Options, name string, t *schema.
 // Type describes the values that the schema accepts.
 func (w *Writer) Type() *schema.Type { return w.message.Type() }
 
+// AddsOffsets reports whether w gives an offset to times that its JSON Schema would take without one.
+// w may be nil.
+func (w *Writer) AddsOffsets() bool { return w != nil && jsonschema.AddsOffsets(w.message) }
+
 // Layout describes what decides the bytes of Protobuf records without a schema ID, for which Text is
 // empty: the framing, and the numbers and types of the fields. Checkpoints store it. So it is empty
 // for a writer that is neither delimited nor bound to columns, as it has always been.
@@ -81,7 +86,7 @@ func (w *Writer) Wiring() map[string]string {
 	if w == nil || !LacksID(w.framing) || w.options.View.Columns == nil {
 		return nil
 	}
-	m, ok := w.message.(schema.Adaptable)
+	m, ok := w.message.(schema.Wired)
 	if !ok {
 		return nil
 	}
@@ -149,7 +154,10 @@ func (w *Writer) useVersion(ctx context.Context, t *schema.Type) (err error) {
 		return err
 	}
 	w.entry.Store(&v.Entry)
-	return w.choose(v.schema, "subject "+w.subject, t)
+	if err := w.choose(v.schema, "subject "+w.subject, t); err != nil {
+		return w.chooseBeforeRenames(ctx, t, err)
+	}
+	return nil
 }
 
 // useFile takes the local schema. If records carry a schema ID, it also checks that the registry

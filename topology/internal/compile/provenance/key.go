@@ -2,6 +2,7 @@ package provenance
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/digest"
@@ -257,7 +258,24 @@ func (l *Lineage) ofSource(source string, p part) Identity {
 	case p.op != steps.Attribute:
 		return derived("field " + p.name + ":" + l.plan.Times[source+"."+p.name])
 	case p.name == dag.RecordKey:
-		return derived("key:" + l.plan.DecodedKey(source))
+		return derived("key:" + withoutWidths(l.plan.DecodedKey(source)))
 	}
 	return derived(fmt.Sprint("value:", l.plan.Times))
+}
+
+// widths matches a quoted name, or the part of a SQL type that only limits the range of its numbers.
+var widths = regexp.MustCompile("`[^`]*`|\\b(?:TINYINT|SMALLINT|BIGINT)\\b|\\bDECIMAL\\(\\d+")
+
+// withoutWidths returns the description of a decoded key with one name for all integers, and without the
+// precision of a decimal. A key has the same text in each type that holds it, given the same scale.
+func withoutWidths(described string) string {
+	return widths.ReplaceAllStringFunc(described, func(match string) string {
+		switch match[0] {
+		case '`':
+			return match
+		case 'D':
+			return "DECIMAL("
+		}
+		return "INT"
+	})
 }

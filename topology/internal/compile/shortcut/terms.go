@@ -48,12 +48,13 @@ type sideComparison struct {
 // a way that spans can describe. It puts the left operand first, so right.y > left.x becomes left.x
 // < right.y. Text qualifies only in an equality.
 func (f termFinder) comparison(e *expr.Expr) *sideComparison {
-	// expr.Mirrored has an entry for each of =, <, <=, > and >=.
-	if e.Op != expr.Call || expr.Mirrored[e.Name] == "" || e.ComparesTextWithNumber() {
+	// expr.Mirrored has an entry for each of =, <, <=, > and >=. A rule for NaN does not matter,
+	// because the span of NaN overlaps all others.
+	op, args := e.Operator(), e.Args
+	if expr.Mirrored[op] == "" || e.ComparesTextWithNumber() {
 		return nil
 	}
 
-	op, args := e.Name, e.Args
 	if ofSide(args[0], verb.Left) == nil {
 		op, args = expr.Mirrored[op], []*expr.Expr{args[1], args[0]}
 	}
@@ -81,7 +82,7 @@ func compileIn(scope *expression.Scope, e *expr.Expr) *expression.Program {
 		return nil
 	}
 
-	p, err := scope.Compile("sql(" + strconv.Quote(e.Text) + ")")
+	p, err := scope.Compile("sql(" + strconv.Quote(e.FullText()) + ")")
 	if err != nil {
 		return nil
 	}

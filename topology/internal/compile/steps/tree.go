@@ -154,8 +154,11 @@ func treeOfProgram(p *expression.Program) Tree {
 }
 
 // treeOfSQL converts a typed SQL expression. An implied conversion gets the name of its explicit
-// form, so that both have the same tree.
+// form, so that both have the same tree. The rules for NaN are left out too.
 func treeOfSQL(e *expr.Expr) Tree {
+	if e.Calls(implied.NaNAsNull) {
+		return treeOfSQL(e.Args[0])
+	}
 	t := Tree{Op: Call, Name: e.Name, Type: e.Type.String()}
 	switch e.Op {
 	case expr.Literal:

@@ -25,6 +25,8 @@ type Dialect struct {
 	Header string
 	// Columns is csv.columns of a sink.
 	Columns []string
+	// Spreadsheet is csv.spreadsheet of a sink.
+	Spreadsheet bool
 }
 
 // SourceProperty describes the key csv of a source.
@@ -40,30 +42,37 @@ func SourceProperty() verb.Property {
 func SinkProperty() verb.Property {
 	return property(verb.Property{
 		Name: "columns", Form: verb.Strings, Doc: "Fields to write, in order. The default is the fields of the stream.",
-	})
+	}, spreadsheetProperty())
 }
 
 // FilesProperty describes the key files.csv of a sink.
 func FilesProperty() verb.Property {
-	p := property(verb.Property{Name: "columns", Form: verb.Strings, Doc: "Fields to write, in order; required."})
+	columns := verb.Property{Name: "columns", Form: verb.Strings, Doc: "Fields to write, in order; required."}
+	p := property(columns, spreadsheetProperty())
 	p.Keys[0].Doc = "Character between the columns, or tab. The default is a comma."
 	p.Keys[1].Doc = "Decimal mark. The default is point."
 	return p
 }
 
+func spreadsheetProperty() verb.Property {
+	return verb.Property{
+		Name: "spreadsheet", Enum: []string{"true", "false"},
+		Doc: "true puts an apostrophe before each text that a spreadsheet would take for a formula.",
+	}
+}
+
 // property describes the section csv. It lists the three keys that sources and sinks share, and
-// appends own, the key that only the caller's section has. FilesProperty relies on separator and
+// appends own, the keys that only the caller's section has. FilesProperty relies on separator and
 // decimal being the first two.
-func property(own verb.Property) verb.Property {
-	return verb.Property{Name: Name, Form: verb.Section, Doc: "Options of format: csv.", Keys: []verb.Property{
+func property(own ...verb.Property) verb.Property {
+	return verb.Property{Name: Name, Form: verb.Section, Doc: "Options of format: csv.", Keys: append([]verb.Property{
 		{Name: "separator", Doc: "Character between the columns, or tab. The default is a comma; in a file it is detected."},
 		{
 			Name: "decimal", Enum: []string{"point", "comma"},
 			Doc: "Decimal mark. The default is point; in a file it is detected.",
 		},
 		{Name: "null_text", Doc: "Text without quotes that stands for null. The default is an empty column."},
-		own,
-	}}
+	}, own...)}
 }
 
 // ParseDialect checks a section csv against its definition p, and returns its options. format is
@@ -74,6 +83,7 @@ func ParseDialect(errorf args.Errorf, format string, section verb.Arg, p verb.Pr
 	}
 	section = args.Check(errorf, section, p.Keys)
 	d := Dialect{Null: section.Get("null_text").Text, Header: section.Get("header").Text}
+	d.Spreadsheet = section.Get("spreadsheet").Text == "true"
 	d.Decimal = map[string]byte{"point": '.', "comma": ','}[section.Get("decimal").Text]
 	switch a := section.Get("separator"); {
 	case a.Text == "tab" || a.Text == `\t`:
@@ -107,6 +117,9 @@ func (d Dialect) String() string {
 	}
 	if d.Header != "" {
 		text += ", header " + d.Header
+	}
+	if d.Spreadsheet {
+		text += ", for a spreadsheet"
 	}
 	return text
 }

@@ -9,6 +9,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/weirstream/weir/internal/formats/csvscan"
 	"github.com/weirstream/weir/internal/formats/lazyjson"
@@ -105,9 +107,20 @@ type Encoder struct {
 // NewEncoder returns an encoder that writes one cell for each member name in d.Columns.
 func NewEncoder(d Dialect) *Encoder {
 	d.Separator = cmp.Or(d.Separator, ',')
-	return &Encoder{
-		dialect: d, special: "\"\r\n\ufeff" + string(rune(d.Separator)), members: make([][]byte, len(d.Columns)),
+	special := "\"\r\n\ufeff" + string(rune(d.Separator))
+	// A spreadsheet may split at each of these, and an apostrophe guards only the start of a cell.
+	if d.Spreadsheet {
+		special += ",;\t"
 	}
+	return &Encoder{dialect: d, special: special, members: make([][]byte, len(d.Columns))}
+}
+
+// looksLikeFormula reports whether a spreadsheet may compute a cell with the given text. Some programs
+// skip blanks first, and some take the signs of East Asian fonts too.
+func looksLikeFormula(text []byte) bool {
+	isBlank := func(r rune) bool { return unicode.IsSpace(r) || unicode.In(r, unicode.Cc, unicode.Cf) }
+	first, _ := utf8.DecodeRune(bytes.TrimLeftFunc(text, isBlank))
+	return strings.ContainsRune("=+-@＝＋－＠", first)
 }
 
 // Encode returns a row without a line break, which is valid until the next call. A list or an object
@@ -140,6 +153,9 @@ func (e *Encoder) add(member []byte) (err error) {
 		return nil
 	case member[0] == '"':
 		e.cell, err = lazyjson.Unquote(e.cell[:0], member)
+		if e.dialect.Spreadsheet && looksLikeFormula(e.cell) {
+			e.cell = slices.Insert(e.cell, 0, '\'')
+		}
 		member = e.cell
 	// The value is a number or a boolean, so a point in it is a decimal mark.
 	case e.dialect.Decimal == ',' && member[0] != '{' && member[0] != '[':

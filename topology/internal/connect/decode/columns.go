@@ -99,13 +99,14 @@ func (s *Source) isUnused(column string) bool {
 
 // Conversions returns, by column, how the values of each column in column_types are converted. A
 // decimal has an entry only in the mode precise, where it is base64. Each column that is bound to
-// a Protobuf schema has an entry too. s may be nil.
+// a Protobuf schema has an entry too, and so has each member for a branch of an Avro union. s may be
+// nil.
 func (s *Source) Conversions() map[string]dbcolumn.Conversion {
 	if s == nil {
 		return nil
 	}
 
-	all := map[string]dbcolumn.Conversion{}
+	all := s.branchForms()
 	if bound := s.value.options.View.Columns; bound != nil && s.value.format == serde.Protobuf {
 		for _, column := range bound.Fields {
 			addProtobufForms(all, column.Name, column.Type)

@@ -166,8 +166,8 @@ func Compile(r *schemas.Resolver, topic, format string, given verb.Arg) *Sink {
 	if s.Partitioner == murmur2 {
 		s.Partitioner = ""
 	}
-	s.value.Part = schemas.Part{Topic: topic, Format: format, Section: get("schema")}
-	s.key.Part = schemas.Part{Topic: topic, Format: s.KeyFormat, Key: true, Section: get("key_schema")}
+	s.value.Part = schemas.Part{Topic: topic, Format: format, IsWritten: true, Section: get("schema")}
+	s.key.Part = schemas.Part{Topic: topic, Format: s.KeyFormat, Key: true, IsWritten: true, Section: get("key_schema")}
 	s.value.options, _ = r.Options(&s.value.Part, schemas.SinkKeys())
 	s.key.options, _ = r.Options(&s.key.Part, schemas.SinkKeys())
 	excess := r.Enum(get("excess_digits"), Properties())
@@ -409,6 +409,10 @@ func (s *Sink) KeepBranches(r *schemas.Resolver, values serde.Inputs) *serde.Wri
 func (s *Sink) CopiesUnionsOf(source string) bool {
 	return s.value.writer != nil && s.value.writer.CopiesUnionsOf(source)
 }
+
+// AddsOffsets reports whether the values have times that get an offset although their JSON Schema does
+// not validate its formats.
+func (s *Sink) AddsOffsets() bool { return s.value.writer.AddsOffsets() }
 
 // LeftOut returns the name of a field that records had and that was not written, or "". Any
 // goroutine may call it.

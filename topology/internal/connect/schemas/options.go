@@ -54,7 +54,8 @@ func commonKeys(version, framing string) []verb.Property {
 		},
 		{
 			Name: "columns", Form: verb.Map,
-			Doc: "SQL type of each column, for protobuf and json_schema. The schema must fit them. SQL sets it.",
+			Doc: "SQL type of each column. With protobuf and json_schema, the schema must fit them. " +
+				"In a source with avro, a ROW may name the branches of a union. SQL sets it.",
 		},
 	}
 }
@@ -138,8 +139,8 @@ func (r *Resolver) Report(section verb.Arg, err error) (ok bool) {
 // Part describes either the record keys or the record values of a source or a sink.
 type Part struct {
 	Topic, Format string
-	// Key is true for the record keys.
-	Key bool
+	// Key is true for the record keys, and IsWritten for a sink.
+	Key, IsWritten bool
 	// Section is schema or key_schema. Its Path is set even if the file lacks it.
 	Section verb.Arg
 }
@@ -173,8 +174,8 @@ func (r *Resolver) columns(p *Part) *schema.Type {
 	if len(given.Items) == 0 {
 		return nil
 	}
-	if p.Format == serde.Avro {
-		r.Errorf(given, "is only for the formats protobuf and json_schema; remove it")
+	if p.Format == serde.Avro && p.IsWritten {
+		r.Errorf(given, "of a sink is only for the formats protobuf and json_schema; remove it")
 		return nil
 	}
 

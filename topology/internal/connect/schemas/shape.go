@@ -98,10 +98,11 @@ func nullable(t *schema.Type) *schema.Type {
 }
 
 // withNullableFields returns a copy of t in which the fields of all records are nullable. It also
-// clears Zoned, the mark of a string that holds a Debezium timestamp, which leaves a plain string.
+// clears Zoned, the mark of a string that holds a Debezium timestamp, which leaves a plain string,
+// and the marks that only the columns of a source need.
 func withNullableFields(t *schema.Type) *schema.Type {
 	n := *t
-	n.Zoned = false
+	n.Zoned, n.Numeric, n.Marks = false, false, nil
 	if n.Element != nil {
 		n.Element = withNullableFields(n.Element)
 	}

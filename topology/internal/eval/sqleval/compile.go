@@ -154,7 +154,7 @@ func builderOf(e *expr.Expr) builder {
 		documents, jsonTexts, nested, arrayFunctions, mapFunctions, rows, groups, binaries, randomNumbers, variants,
 	}
 	for _, group := range families {
-		if b := group[e.Name]; b != nil {
+		if b := group[e.Operator()]; b != nil {
 			return b
 		}
 	}

@@ -98,7 +98,8 @@ func toDouble(v row.Value, to types.Type) (row.Value, error) {
 		return named, nil
 	}
 	f, err := strconv.ParseFloat(string(v.Text()), 64)
-	if err != nil || bytes.ContainsRune(v.Text(), '_') { // ParseFloat takes the digit separators of Go
+	// ParseFloat also takes the digit separators of Go, and spellings such as inf.
+	if err != nil || bytes.ContainsRune(v.Text(), '_') || row.OfDouble(f).IsNamedFloat() {
 		return null, cannotRead(v, to)
 	}
 	return double(f)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/weirstream/weir/internal/contracts/implied"
 	"github.com/weirstream/weir/internal/facts/types"
 	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/topology/row"
@@ -15,12 +16,10 @@ import (
 // SQL's logic of three values, in which null means unknown.
 
 var logic = map[string]builder{
-	"=":  comparison(func(o int) bool { return o == 0 }),
+	"=": comparison, "<": comparison, "<=": comparison, ">": comparison, ">=": comparison,
 	"<>": plain(test(func(v []row.Value) bool { return !equal(v[0], v[1]) })),
-	"<":  comparison(func(o int) bool { return o < 0 }),
-	"<=": comparison(func(o int) bool { return o <= 0 }),
-	">":  comparison(func(o int) bool { return o > 0 }),
-	">=": comparison(func(o int) bool { return o >= 0 }),
+
+	implied.NaNAsNull: plain(nanAsNull),
 
 	"AND": connective(false), "OR": connective(true), "IN": withNulls(in), "BETWEEN": withNulls(between),
 	"CASE": choose, "CASE OF": choose, "IF": choose, "COALESCE": coalesce, "NULLIF": withNulls(nullIf),
@@ -57,11 +56,33 @@ func test(holds func([]row.Value) bool) body {
 	return func(v []row.Value) (row.Value, error) { return row.OfBool(holds(v)), nil }
 }
 
-// comparison builds an operator such as <. holds gets the result of order for the two arguments.
-func comparison(holds func(order int) bool) builder {
-	return plain(func(v []row.Value) (row.Value, error) {
-		return row.OfBool(holds(order(v[0], v[1])) && !unordered(v[0], v[1])), nil
-	})
+// operators tells for each comparison whether it holds, given the result of order.
+var operators = map[string]func(order int) bool{
+	"=":  func(o int) bool { return o == 0 },
+	"<":  func(o int) bool { return o < 0 },
+	"<=": func(o int) bool { return o <= 0 },
+	">":  func(o int) bool { return o > 0 },
+	">=": func(o int) bool { return o >= 0 },
+}
+
+// comparison builds an operator such as <, which may have a rule for NaN; see package implied.
+func comparison(e *expr.Expr, args []Eval) (Eval, error) {
+	rule, operator := implied.Rule(e.Name)
+	holds := operators[operator]
+	ordersNaN, forNaN := rule == implied.NaNGreatest, row.OfBool(rule == implied.NaNHolds)
+	return call(args, true, func(v []row.Value) (row.Value, error) {
+		if unordered(v[0], v[1]) && !ordersNaN {
+			return forNaN, nil
+		}
+		return row.OfBool(holds(order(v[0], v[1]))), nil
+	}), nil
+}
+
+func nanAsNull(v []row.Value) (row.Value, error) {
+	if isNaN(v[0]) {
+		return null, nil
+	}
+	return v[0], nil
 }
 
 // compareAsNumbers builds a comparison between strings and numbers, such as '1.5' < 2. It parses

@@ -17,7 +17,8 @@ import (
 // text what the value is instead, and advises how to read that.
 
 // unreadableError is the error of a value that does not fit a type. It finds its advice only when it is
-// printed, because TRY_CAST drops most of these errors. It never quotes the value.
+// printed, because TRY_CAST drops most of these errors. It quotes no value but the
+// name of NaN or of an infinity.
 type unreadableError struct {
 	// kind names the type that the value has, for the message.
 	kind string
@@ -61,6 +62,11 @@ var (
 	withSigns    = regexp.MustCompile(`\d.*[\p{Sc}%'’\p{Zs}]|[\p{Sc}\p{Zs}].*\d`)
 	paddedBase64 = regexp.MustCompile(`^[A-Za-z0-9+/]+==?$`)
 	startOfTime  = regexp.MustCompile(`^(\d{4}-\d\d-\d\d|\d\d:\d\d:\d\d)`)
+
+	// notFinite matches what other programs write for NaN and the infinities, such as nan, -Inf, ∞
+	// and 1.#INF. It captures the sign, and the spelling if that is one of NaN.
+	notFinite = regexp.MustCompile(`(?i)^([-+]?)(?:(\.?[qs]?nan(?:\(\w*\))?|1\.#(?:ind|[qs]nan)0*)|` +
+		`\.?inf(?:inity)?|∞|1\.#inf0*)$`)
 )
 
 // advice returns a hint that depends on the wanted type, or "" if there is none.
@@ -73,6 +79,8 @@ func (e *unreadableError) advice() string {
 			"STRING; otherwise, " + ofDebezium
 	case e.to.Kind == types.Time:
 		return "expected 08:30:00 or the milliseconds of a day; a larger number probably counts microseconds; " + ofDebezium
+	case e.to.Kind == types.Double && notFinite.MatchString(e.text):
+		return e.notFiniteAdvice()
 	case e.to.IsNumber():
 		return e.numberAdvice()
 	case e.to.Kind == types.Bytes:
@@ -132,6 +140,17 @@ func (e *unreadableError) timeAdvice() string {
 		return expected + ", in the years 1 to 9999; " + ofDebezium
 	}
 	return expected + "; for another form, " + asString + parse + " with a pattern"
+}
+
+// notFiniteAdvice tells how to read another spelling of NaN or of an infinity.
+func (e *unreadableError) notFiniteAdvice() string {
+	parts := notFinite.FindStringSubmatch(e.text)
+	known := strings.TrimPrefix(parts[1], "+") + "Infinity"
+	if parts[2] != "" {
+		known = "NaN"
+	}
+	return fmt.Sprintf("it is infinite or not a number, which must be spelled NaN, Infinity or -Infinity; "+
+		"%sCAST(IF(x = '%s', '%s', x) AS DOUBLE)", asString, e.text, known)
 }
 
 // numberAdvice guesses why the text is no number: it has commas, is base64, is a time, or has signs

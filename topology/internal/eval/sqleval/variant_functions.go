@@ -2,6 +2,7 @@ package sqleval
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -20,6 +21,21 @@ var variants = map[string]builder{
 	"VARIANT_GET": variantAtPath, "TRY_VARIANT_GET": variantAtPath, "VARIANT_EXISTS": variantAtPath,
 	"VARIANT_TYPE": plain(variantType), "VARIANT_KEYS": ofDocument(memberNames), "JSON_KEYS": ofDocument(memberNames),
 	"JSON_TYPE": ofDocument(func(v row.Value) (row.Value, error) { return row.OfString(jsonTypeOf(v)), nil }),
+
+	"FROM_JSONB": typed(fromJSONB),
+}
+
+// fromJSONB is FROM_JSONB. Debezium writes a json or jsonb column as a string with the text of the
+// document. Any other string stays as it is. As in jsonb, the last value of a repeated name counts.
+func fromJSONB(e *expr.Expr) body {
+	l := layoutOf(e.Type)
+	parseDocument := func(v row.Value, from, _ types.Type) (row.Value, error) {
+		if from.Kind != types.Variant || v.Kind() != row.IsString || !json.Valid(v.Text()) {
+			return v, nil
+		}
+		return parseJSON([]row.Value{v, row.OfBool(true)})
+	}
+	return func(v []row.Value) (row.Value, error) { return l.change(v[0], l, parseDocument) }
 }
 
 var errRepeatedName = errors.New("an object in the argument of PARSE_JSON has a name twice; " +

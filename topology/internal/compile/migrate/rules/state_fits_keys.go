@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
@@ -33,6 +34,10 @@ func changedKey(p diff.Pair) string {
 	if key := keyInScript(p); stored == current && key != "" {
 		if columns := changedKeyColumns(p); columns != "" {
 			return fmt.Sprintf("its state is keyed by %s, but %s", key, columns)
+		}
+		was, is := p.Before.DecodedKey(stepname.Owner(p.Was.Name)), p.Now.DecodedKey(stepname.Owner(p.Is.Name))
+		if was != is && was != "" && is != "" {
+			return fmt.Sprintf("its state is keyed by %s, which the source had as a %s, and now has as a %s", key, was, is)
 		}
 		return fmt.Sprintf("its key is now %s, and its stored keys were computed in another way", key)
 	}

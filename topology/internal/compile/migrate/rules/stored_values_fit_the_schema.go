@@ -17,6 +17,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
 	"github.com/weirstream/weir/topology/internal/compile/steps"
+	"github.com/weirstream/weir/topology/internal/connect/decode"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
@@ -42,7 +43,12 @@ func (OnStep) StoredRowsFitTheSchema(p diff.Pair, t *decision.Transition) string
 
 	var inRows []reading.Difference
 	var unread []string
-	for _, d := range rowDifferences(was, is, p.Before.Lacking()[t.From]) {
+	differences := rowDifferences(was, is, p.Before.Lacking()[t.From])
+	if is.Row != nil {
+		ofUnions := decode.BranchDifferences(p.Before.ConversionsOf(t.From), p.Now.ConversionsOf(t.To))
+		differences = append(differences, ofUnions...)
+	}
+	for _, d := range differences {
 		switch {
 		case !readsPath(p.Now, source, d.Path):
 			unread = dag.AppendNew(unread, d.String())
@@ -82,7 +88,7 @@ func rowDifferences(was, is blueprint.Reading, listed []string) []reading.Differ
 // followsRegistry reports whether a difference comes from a new version in the registry alone. A job
 // meets that at any restart, which must not fail. It is an edit if the column was not read before.
 func followsRegistry(was, is blueprint.Reading, source *dag.SourceNode, d reading.Difference) bool {
-	if d.IsEarlier || !reading.FollowsRegistry(was.Row, is.Row) {
+	if d.IsEarlier || d.IsOfColumn || !reading.FollowsRegistry(was.Row, is.Row) {
 		return false
 	}
 	if readsAll := source.Demand.Columns.Names() == nil; readsAll || len(d.Path) == 0 {
