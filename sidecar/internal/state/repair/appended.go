@@ -65,12 +65,20 @@ func (a appendStart) describe(edited record.CheckpointID) checkpoint.Appended {
 			is.Start.From = nil
 		}
 	// The checkpoint has no entry, but its history shows that the topic has never had another query.
-	case isSameQuery && edited == 0 && a.Last.Written.HasHistory() && a.Last.Savepoint == nil:
+	case isSameQuery && edited == 0 && a.Last.Written.HasHistory() && a.Last.Savepoint == nil && !a.hasRelativeStart():
 		is.Rewound = a.Job.mayBeRewound() || a.rewinds()
 	default:
 		is.Start = a.begin()
 	}
 	return is
+}
+
+// hasRelativeStart reports whether a source of the query may have skipped input that a replay reads.
+func (a appendStart) hasRelativeStart() bool {
+	upstream := topology.StreamsBefore(a.Settings.Graph, a.topic.written.Topic)
+	return slices.ContainsFunc(a.Settings.Graph.Sources, func(s topology.SourceNode) bool {
+		return upstream[s.Name] && !s.Shape.Table && s.Start != StartOf(s.Start)
+	})
 }
 
 func (a appendStart) rebuilds() bool {
