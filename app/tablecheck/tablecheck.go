@@ -30,7 +30,7 @@ type Options struct {
 	// Repair also repairs the rows that differ.
 	Repair bool
 	// Since, unless it is zero, is the time from which a destination that appends must have the records.
-	// IgnoresForeign lets it have further rows.
+	// IgnoresForeign lets it have rows without a record.
 	Since          time.Time
 	IgnoresForeign bool
 	// Open returns a destination that is no table. If it is nil, only tables are compared.

@@ -41,7 +41,7 @@ func (j *job) plantInFiles(lines int) {
 	last, merged := names[len(names)-1], filepath.Join(filepath.Dir(names[0]), "merged")
 	must(j.t, os.Link(last, merged))
 	j.verify(differs, fmt.Sprint(equal(4), " repeated=", lines))
-	j.verify(right, equal(4), "--ignore-foreign")
+	j.verify(differs, fmt.Sprint(equal(4), " repeated=", lines), "--ignore-foreign")
 	must(j.t, os.Remove(last))
 	j.verify(right, equal(4))
 
@@ -53,8 +53,20 @@ func (j *job) plantInFiles(lines int) {
 	}
 	must(j.t, os.Rename(moved, last))
 
-	must(j.t, os.Remove(names[0]))
+	moved = filepath.Join(j.dir, "lake", "id=7")
+	must(j.t, os.Mkdir(moved, 0o700))
+	must(j.t, os.Link(last, filepath.Join(moved, "theirs")))
+	j.verify(differs, fmt.Sprint(equal(4), " extra=", lines))
+	j.verify(right, equal(4), "--ignore-foreign")
+	must(j.t, os.RemoveAll(moved))
+
+	recent := fmt.Sprint("sales equal=2, destination equal=", 2*lines)
+	must(j.t, os.Rename(names[0], merged))
+	j.verify(unchecked, recent, since, "merged files")
+	j.verify(right, recent, since, "--ignore-foreign")
+
+	must(j.t, os.Remove(merged))
 	j.verify(differs, fmt.Sprint(equal(3), " missing=", lines))
 	j.trim("sales", expired)
-	j.verify(right, fmt.Sprint("sales equal=2, destination equal=", 2*lines), since)
+	j.verify(right, recent, since)
 }

@@ -91,7 +91,7 @@ func (c *Comparison) AwaitDelivery(
 			return err
 		}
 		if count == 0 || oldest > began.Add(-2*interval-deliveryMargin).UnixMilli() {
-			c.result.Changing = count
+			c.result.Changing, c.result.Compared = count, true
 			return nil
 		}
 		if time.Since(began) >= c.options.Patience {
@@ -134,33 +134,30 @@ func (c *Comparison) IsTrimmed() bool {
 
 // AddRow adds a row of the destination. It keeps no memory of text.
 func (c *Comparison) AddRow(text []byte) error {
-	class := multiset.Present
-	if c.options.IgnoresForeign {
-		class = multiset.Spare
-	}
-	c.rows.Add(class, text, text)
+	c.rows.Add(multiset.Present, text, text)
+	return c.rows.Err()
+}
+
+// AddSpareRow is AddRow for a row whose record may not be among the expected ones.
+func (c *Comparison) AddSpareRow(text []byte) error {
+	c.rows.Add(multiset.Spare, text, nil)
 	return c.rows.Err()
 }
 
 // AddUndatedRow is AddRow for a destination whose rows do not tell their offsets. Such a row may be that
 // of a deleted record.
 func (c *Comparison) AddUndatedRow(text []byte) error {
-	if !c.IsTrimmed() {
-		return c.AddRow(text)
+	if c.IsTrimmed() {
+		return c.AddSpareRow(text)
 	}
-	c.rows.Add(multiset.Spare, text, nil)
-	return c.rows.Err()
+	return c.AddRow(text)
 }
 
 // NoteUndatedRows says what AddUndatedRow has left out.
 func (c *Comparison) NoteUndatedRows() {
-	const reason = "Kafka has deleted the first records of the topic, so an extra row cannot be told from an old one"
-	switch {
-	case !c.IsTrimmed():
-	case c.options.Since == nil:
-		c.result.Skip(reason + SinceAdvice)
-	default:
-		c.result.Notes = append(c.result.Notes, reason)
+	if c.IsTrimmed() {
+		c.result.Skip("Kafka has deleted the first records of the topic, so an extra or repeated row cannot be " +
+			"told from an old one")
 	}
 }
 
@@ -217,6 +214,10 @@ func (c *Comparison) EachBefore(ctx context.Context, cursors []int64, visit func
 // Finish adds the differences to the result.
 func (c *Comparison) Finish(ctx context.Context) error {
 	_, err := c.rows.Report(ctx, c.result)
+	if c.options.IgnoresForeign { // a repeated row stays, because it has a record in the topic
+		isExtra := func(e verification.Example) bool { return e.Fault == verification.Extra }
+		c.result.Extra, c.result.Examples = 0, slices.DeleteFunc(c.result.Examples, isExtra)
+	}
 	if c.options.IsCompacted {
 		c.result.Doubt("the topic is compacted, so it may have lost the records of these rows",
 			verification.Extra, verification.Repeated)

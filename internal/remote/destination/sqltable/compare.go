@@ -27,7 +27,7 @@ type CompareOptions struct {
 	// Repair also writes the missing and different rows, and deletes those that the topic has deleted.
 	Repair bool
 	// Since has the offset of each partition from which a destination that appends must have the records.
-	// It is nil for all records. IgnoresForeign lets it have further rows.
+	// It is nil for all records. IgnoresForeign lets it have rows without a record.
 	Since          []int64
 	IgnoresForeign bool
 	// IsCompacted is true if the topic has cleanup.policy=compact.

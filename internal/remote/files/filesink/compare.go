@@ -74,7 +74,7 @@ func (s *Sink) Compare(
 			return err
 		}
 	}
-	if err := c.addUnlisted(ctx); err != nil {
+	if err := c.addUnlisted(ctx, o.IgnoresForeign); err != nil {
 		return err
 	}
 
@@ -196,7 +196,7 @@ func (c *comparison) addCommit(ctx context.Context, log commitLog, of *commit) e
 		err := fs.ErrNotExist
 		for _, name := range []string{f.Path, log.stagedName(of.Number, f.Token), f.Path} {
 			if errors.Is(err, fs.ErrNotExist) {
-				err = c.addFile(ctx, name, f.Path)
+				err = c.addFile(ctx, name, f.Path, c.AddRow)
 			}
 		}
 		if err := unlessMissing(err); err != nil {
@@ -206,8 +206,10 @@ func (c *comparison) addCommit(ctx context.Context, log commitLog, of *commit) e
 	return nil
 }
 
-// addUnlisted adds the files that no compared commit lists, except for those of earlier commits.
-func (c *comparison) addUnlisted(ctx context.Context) error {
+// addUnlisted adds the files that no compared commit lists, except for those of earlier commits. A
+// merged file can have the rows of such commits too.
+func (c *comparison) addUnlisted(ctx context.Context, ignoresForeign bool) error {
+	hasEarlier := slices.ContainsFunc(c.from, func(offset int64) bool { return offset > 0 })
 	for name := range c.unlisted {
 		partition, offset, isOwn := parseName(path.Base(name))
 		if isOwn && partition < len(c.from) && offset < c.from[partition] {
@@ -216,7 +218,15 @@ func (c *comparison) addUnlisted(ctx context.Context) error {
 		if isOwn && partition >= len(c.from) { // the topic has gained a partition meanwhile
 			continue
 		}
-		if err := unlessMissing(c.addFile(ctx, name, name)); err != nil {
+
+		add := c.AddRow
+		if !isOwn && hasEarlier {
+			add = c.AddSpareRow
+			if !ignoresForeign {
+				c.result.Skip("another program has written or merged files, whose extra rows cannot be told from old ones")
+			}
+		}
+		if err := unlessMissing(c.addFile(ctx, name, name, add)); err != nil {
 			return err
 		}
 	}

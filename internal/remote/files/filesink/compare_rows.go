@@ -20,8 +20,8 @@ import (
 // maxLineBytes limits a line of JSON or CSV.
 const maxLineBytes = 64 << 20
 
-// addFile adds the rows of the file called name, which readers see as published.
-func (c *comparison) addFile(ctx context.Context, name, published string) error {
+// addFile passes the rows of the file called name, which readers see as published, to add.
+func (c *comparison) addFile(ctx context.Context, name, published string, add func(text []byte) error) error {
 	f, err := c.sink.store.Open(ctx, name)
 	if err != nil {
 		return err
@@ -30,9 +30,9 @@ func (c *comparison) addFile(ctx context.Context, name, published string) error 
 
 	dir, _ := path.Split(published)
 	if c.sink.Target.Format != files.Parquet {
-		err = eachLine(f, func(line []byte) error { return c.AddRow(c.textOf(dir, line)) })
+		err = eachLine(f, func(line []byte) error { return add(c.textOf(dir, line)) })
 	} else {
-		err = c.eachParquetRow(f, func(row []byte) error { return c.AddRow(c.textOf(dir, row)) })
+		err = c.eachParquetRow(f, func(row []byte) error { return add(c.textOf(dir, row)) })
 	}
 	if err != nil {
 		return fmt.Errorf("reading the file %s: %w", path.Base(published), redact.Wrap(err))

@@ -78,7 +78,7 @@ func TestATableIsComparedWithItsTopic(t *testing.T) {
 
 	log.first = 1
 	log.wantCounts("5 0 0 0 1")
-	log.wantCounts("3 0 0 0 0", 2, 2)
-	l.order(7, "north", 1) // its timestamp is long past
 	log.wantCounts("3 0 0 0 1", 2, 2)
+	l.order(7, "north", 1) // its timestamp is long past
+	log.wantCounts("3 0 0 0 2", 2, 2)
 }
