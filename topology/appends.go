@@ -21,6 +21,8 @@ type AppendUse struct {
 	FromTables bool
 	// HasOwnTimes is true if the timestamps of the records are not the times by which the query goes.
 	HasOwnTimes bool
+	// JoinsStreams is true if a record can have the timestamp of whichever side of a join has come last.
+	JoinsStreams bool
 	// Volatile has the parts that come from the wall clock or from random values.
 	Volatile Volatile
 }
@@ -47,6 +49,7 @@ func AppendUseOf(g *Graph, topic string) (use AppendUse) {
 			use.Unordered = o.Name
 		}
 		use.FromTables = use.FromTables || upstream[o.Name] && o.Unpacks
+		use.JoinsStreams = use.JoinsStreams || upstream[o.Name] && joinsStreams(o)
 	}
 	for i := range inner.Sources {
 		use.HasOwnTimes = use.HasOwnTimes || upstream[inner.Sources[i].Name] && inner.Sources[i].KeepsTimestamps
@@ -55,6 +58,12 @@ func AppendUseOf(g *Graph, topic string) (use AppendUse) {
 		use.FromTables, use.Unordered = true, tables[0]
 	}
 	return use
+}
+
+// joinsStreams reports whether o is a join in which the records of both sides cause results.
+func joinsStreams(o *dag.OperatorNode) bool {
+	join, isKnown := o.Compiled.State.(interface{ LooksUp() bool })
+	return o.Sides != nil && (!isKnown || !join.LooksUp())
 }
 
 // runningTotalOf returns the operator whose updates the first input of k has, each under its key. It

@@ -16,11 +16,13 @@ import (
 
 // Volatile describes the parts of a topic's records that come from the wall clock or from random values.
 type Volatile struct {
-	// Fields are the names of those fields, at any depth of the value.
+	// Fields are the names of those fields.
 	Fields       []string
 	Key, Headers bool
 	// Spreads is true if such values can cause other differences too, as in a filter.
 	Spreads bool
+	// Nests is true if a step may put a record with such fields into a field of its result.
+	Nests bool
 }
 
 // IsVolatile reports whether e is a value that Volatile covers.
@@ -80,6 +82,7 @@ func (v *volatility) resultsOf(o *dag.OperatorNode, in []string) (out []string) 
 			return slices.ContainsFunc(o.Edits(), func(e verb.Edit) bool { return slices.Equal(e.Path, []string{name}) })
 		})
 	}
+	v.Nests = v.Nests || len(in) > 0 && mayNest(o)
 	n := o.Compiled.Traits.Nondeterminism
 	isSupplied := n != nil && isVolatileKind(n.Kind)
 	for _, field := range o.Outputs {
@@ -96,6 +99,14 @@ func (v *volatility) resultsOf(o *dag.OperatorNode, in []string) (out []string) 
 		}
 	}
 	return out
+}
+
+// mayNest reports whether a field in the results of o can have a whole input record.
+func mayNest(o *dag.OperatorNode) bool {
+	hasRecord := func(f dag.OutputField) bool {
+		return f.ReadsValue || f.Name != dag.WholeValue && slices.ContainsFunc(f.Programs, copiesRecord)
+	}
+	return len(o.Outputs) == 0 && !o.KeepsFields() || slices.ContainsFunc(o.Outputs, hasRecord)
 }
 
 func (v *volatility) addSink(k *dag.SinkNode) {

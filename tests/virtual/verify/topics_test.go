@@ -1,7 +1,10 @@
 package verify
 
 import (
+	"bytes"
 	"fmt"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -9,6 +12,7 @@ import (
 
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/tests/virtual/internal/tamper"
 )
 
@@ -205,5 +209,98 @@ func TestResultsAfterASeekBackAreInDoubt(t *testing.T) {
 		j.order(1, 2)
 		j.run("--seek=orders+force=time:2000-01-01T00:00:00Z")
 		j.verify(inDoubt, "sales equal=4 repeated=4", "a rollback or a seek")
+	})
+}
+
+// repeatLatest puts a copy of a recent record in place of the transaction marker before it.
+func repeatLatest(records []*kgo.Record) []*kgo.Record {
+	latest := 0
+	for i, r := range records {
+		isTaken := func(other *kgo.Record) bool { return other.Partition == r.Partition && other.Offset == r.Offset-1 }
+		if r.Offset > 0 && !slices.ContainsFunc(records, isTaken) && r.Timestamp.After(records[latest].Timestamp) {
+			latest = i
+		}
+	}
+	again := *records[latest]
+	again.Offset--
+	return slices.Insert(records, latest, &again)
+}
+
+func TestAnEqualResultBeforeThePeriodHidesNoRepeat(t *testing.T) {
+	testrun.Slow(t)
+	withJob(t, "job.sql", sessions, func(j *job) {
+		j.run()
+		j.order(1, 1)
+		since := sinceNow()
+		j.order(1, 1, 1, 1)
+		j.verify(right, "sales equal=6", since)
+		j.tampered("sales", repeatLatest, func() { j.verify(differs, "sales equal=6 repeated=1", since) })
+	})
+}
+
+func TestANestedFieldWithTheNameOfARandomColumnIsCompared(t *testing.T) {
+	testrun.Slow(t)
+	const query = "SELECT UUID() AS id, CAST(ROW(amount) AS ROW<id INT>) AS item FROM orders;"
+	withJob(t, "job.sql", sales+query, func(j *job) {
+		j.run()
+		j.order(1)
+		j.verify(right, "sales equal=2")
+		j.tampered("sales", func(records []*kgo.Record) []*kgo.Record {
+			records[0].Value = bytes.Replace(records[0].Value, []byte(`{"id":1}`), []byte(`{"id":2}`), 1)
+			return records
+		}, func() { j.verify(differs, "sales equal=1 missing=1 extra=1") })
+	})
+}
+
+func TestResultsFromBeforeAStartAtTheLatestOffsetsAreNotCalledRight(t *testing.T) {
+	testrun.Slow(t)
+	script := strings.Replace(copies, "'orders',", "'orders', 'scan.startup.mode' = 'latest-offset',", 1)
+	withJob(t, "job.sql", script, func(j *job) {
+		j.run()
+		since := sinceNow()
+		j.order(1)
+		j.verify(right, "sales equal=2")
+
+		at := time.Now().UTC().Add(-time.Hour)
+		value := fmt.Appendf(nil, `{"id":7,"amount":3,"ts":%q}`, at.Format(time.DateTime))
+		j.kafka.Produce("orders", kafkatest.Record{Value: value, Time: at})
+		j.pass(time.Minute)
+		j.verify(unchecked, "sales equal=2", "skipped input")
+		j.verify(right, "sales equal=2", since)
+	})
+}
+
+func TestRecordsBehindAnOpenTransactionAreNotMissing(t *testing.T) {
+	testrun.Slow(t)
+	withJob(t, "job.sql", copies, func(j *job) {
+		j.run()
+		other, err := kgo.NewClient(kgo.SeedBrokers(j.kafka.Brokers()...), kgo.Dialer(virtual.NetworkOf(j.t).Dial),
+			kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.DisableClientMetrics(),
+			kgo.TransactionalID("other"), kgo.TransactionTimeout(10*time.Minute))
+		must(j.t, err)
+		defer other.Close()
+		must(j.t, other.BeginTransaction())
+		for partition := range int32(2) {
+			must(j.t, other.ProduceSync(j.t.Context(), &kgo.Record{Topic: "sales", Partition: partition}).FirstErr())
+		}
+		j.order(1)
+		j.verify(unchecked, "sales", "open transaction")
+		must(j.t, other.EndTransaction(j.t.Context(), kgo.TryAbort))
+		j.verify(right, "sales equal=2")
+	})
+}
+
+// The checkpoints of an earlier release lack the producer IDs that have written only append topics.
+func TestOldResultsUnderAnUnknownProducerIDAreNotExtra(t *testing.T) {
+	testrun.Slow(t)
+	withJob(t, "job.sql", copies, func(j *job) {
+		j.run()
+		old := kafkatest.Record{Value: []byte(`{"id":0,"amount":9}`)}
+		j.kafka.Transactional("former").Begin().Write("sales", old).Commit()
+		j.order(1, 2)
+		expired := time.Now()
+		j.order(3, 4)
+		j.trim("orders", expired)
+		j.verify(unchecked, "sales equal=4", "deleted")
 	})
 }

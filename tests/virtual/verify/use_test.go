@@ -29,18 +29,19 @@ func TestWhatAReplayMustRepeat(t *testing.T) {
 		total   = `in: {from: orders, key: id, aggregate: {total: sum(n)}}, `
 	)
 	for _, c := range []struct{ operators, sink, want string }{
-		{`out: {from: orders, filter: n > 1}`, "", "false  {[] false false false}"},
-		{stamped + `out: {from: in, filter: n > 1}`, "", "false  {[at] false false false}"},
-		{stamped + `out: {from: in, filter: 'value.at != ""'}`, "", "false  {[at] false false true}"},
-		{stamped + `out: {from: in, map: {id: id, seen: value.at}}`, "", "false  {[seen] false false false}"},
-		{stamped + `out: {from: in, map: {id: id}}`, "", "false  {[] false false false}"},
-		{stamped + `out: {from: in, set: {at: id}}`, "", "false  {[] false false false}"},
-		{stamped + `out: {from: in, map: value}`, "", "false  {[at] false false false}"},
-		{stamped + `out: {from: in, filter: n > 1}`, ", key: value.at", "false  {[at] true false false}"},
-		{`out: {from: orders, filter: n > 1}`, `, headers: {at: "string(now())"}`, "false  {[] false true false}"},
-		{total + `out: {from: in, map: {twice: 2 * total}}`, "", "true  {[] false false false}"},
-		{total + `out: {from: in, filter: total > 1}`, "", "false in {[] false false false}"},
-		{total + `out: {from: in, map: {total: total}}`, ", key: total", "false in {[] false false false}"},
+		{`out: {from: orders, filter: n > 1}`, "", "false  {[] false false false false}"},
+		{stamped + `out: {from: in, filter: n > 1}`, "", "false  {[at] false false false false}"},
+		{stamped + `out: {from: in, filter: 'value.at != ""'}`, "", "false  {[at] false false true false}"},
+		{stamped + `out: {from: in, map: {id: id, seen: value.at}}`, "", "false  {[seen] false false false false}"},
+		{stamped + `out: {from: in, map: {id: id}}`, "", "false  {[] false false false false}"},
+		{stamped + `out: {from: in, set: {at: id}}`, "", "false  {[] false false false false}"},
+		{stamped + `out: {from: in, map: value}`, "", "false  {[at] false false false false}"},
+		{stamped + `out: {from: in, filter: n > 1}`, ", key: value.at", "false  {[at] true false false false}"},
+		{`out: {from: orders, filter: n > 1}`, `, headers: {at: "string(now())"}`, "false  {[] false true false false}"},
+		{stamped + `out: {from: in, map: {at: value.at, all: value}}`, "", "false  {[at] false false false true}"},
+		{total + `out: {from: in, map: {twice: 2 * total}}`, "", "true  {[] false false false false}"},
+		{total + `out: {from: in, filter: total > 1}`, "", "false in {[] false false false false}"},
+		{total + `out: {from: in, map: {total: total}}`, ", key: total", "false in {[] false false false false}"},
 	} {
 		file := filepath.Join(t.TempDir(), "pipeline.yaml")
 		must(t, os.WriteFile(file, fmt.Appendf(nil, pipeline, c.operators, c.sink), 0o600))

@@ -12,6 +12,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/broker/scan"
 	"github.com/weirstream/weir/internal/report/multiset"
 	"github.com/weirstream/weir/internal/report/verification"
@@ -47,11 +48,16 @@ type Comparison struct {
 	retention retention
 	// isRekeyed is true if the format or the partitions of the keys have changed.
 	isRekeyed bool
+	// timesVary is true if a record can have another timestamp than its match in the replay. Only then may
+	// a record from before the compared time match a later one. It would otherwise hide an extra copy.
+	timesVary bool
 
-	// mu guards records, and the buffers of contents, during the replay.
+	// mu guards the following fields, and the buffers of contents, during the replay.
 	mu       sync.Mutex
 	contents *contents
 	records  *multiset.Comparison
+	// leavesOut is true if the period has a record whose time is too early for the comparison.
+	leavesOut bool
 }
 
 // Result is the outcome of a comparison. The examples of Output have only their faults.
@@ -78,6 +84,7 @@ func Open(ctx context.Context, o Options) (c *Comparison, err error) {
 	c.ends, c.retention = c.written.Ends, readRetention(ctx, o.Client, c.Topic)
 	c.isRekeyed = c.Last.Written.Topic(c.Topic).Rekeyed > 0
 	c.isExact = c.isExact && !c.retention.hasAppendTimes
+	c.timesVary = c.retention.hasAppendTimes || c.use.JoinsStreams
 	isFormer := func(t checkpoint.Topic) bool { return t.Topic == c.Topic && c.topic.ID.Replaces(t.ID) }
 	if slices.ContainsFunc(c.Last.Outputs, isFormer) {
 		c.from, c.ends = nil, nil
@@ -130,22 +137,43 @@ func (c *Comparison) findSpans(ctx context.Context) (err error) {
 	return c.retention.readFirstRecords(ctx, c.opts.Client, c.topic, trimmed)
 }
 
-// awaitMarkers waits a while until the records of the checkpoint are readable in all partitions. Those
-// that are not then count as missing.
+// awaitMarkers waits a while until the records of the checkpoint are readable in all partitions.
 func (c *Comparison) awaitMarkers(ctx context.Context) (err error) {
-	for began := time.Now(); time.Since(began) < scan.Patience; {
-		isBehind := false
+	for began := time.Now(); ; {
+		var behind []kafka.TopicPartition
 		for p, log := range c.topic.Spans {
-			isBehind = isBehind || log.To < offsetIn(c.ends, int32(p))
+			if log.To < offsetIn(c.ends, int32(p)) {
+				behind = append(behind, kafka.TopicPartition{Topic: c.Topic, Partition: int32(p)})
+			}
 		}
-		if !isBehind {
+		if len(behind) == 0 {
 			return nil
+		}
+		if time.Since(began) >= scan.Patience {
+			return c.checkUnblocked(ctx, behind)
 		}
 		if err := sleep.For(ctx, markerPoll); err != nil {
 			return err
 		}
 		if c.topic, err = c.describeAgain(ctx); err != nil {
 			return err
+		}
+	}
+}
+
+// checkUnblocked fails if an open transaction is why the records of the checkpoint are not readable in
+// one of the partitions. Otherwise Kafka has lost them, and they count as missing.
+func (c *Comparison) checkUnblocked(ctx context.Context, partitions []kafka.TopicPartition) error {
+	ctx, cancel := context.WithTimeout(ctx, scan.Patience)
+	defer cancel()
+	ends, err := c.opts.Client.Cluster.ListOffsets(ctx, partitions, kafka.Latest, kafka.ReadUncommitted)
+	if err != nil {
+		return err
+	}
+	for _, p := range partitions {
+		if ends[p] >= offsetIn(c.ends, p.Partition) {
+			return fmt.Errorf("an open transaction in partition %d hides the job's records from readers; "+
+				"verify again once it has ended", p.Partition)
 		}
 	}
 	return nil
@@ -189,13 +217,15 @@ func (c *Comparison) noteEarlierRecords(ctx context.Context, recent []scan.Span)
 
 // classOf returns the class of a record that the job's checkpoint covers. own has the job's producer IDs.
 func (c *Comparison) classOf(r *scan.Record, own []int64) multiset.Class {
-	switch at := r.Timestamp.UnixMilli(); {
+	at, isOwn := r.Timestamp.UnixMilli(), slices.Contains(own, r.ProducerID)
+	switch {
 	case at < c.since && !c.use.ByLastRows:
 		return multiset.Earlier
-	case !slices.Contains(own, r.ProducerID):
-		return multiset.Foreign
-	case at < c.provable:
+	// own lacks the oldest IDs, and those under which an earlier release has written only append topics.
+	case at < c.provable && (isOwn || r.Attrs.IsTransactional()):
 		return multiset.Spare
+	case !isOwn:
+		return multiset.Foreign
 	}
 	return multiset.Present
 }
@@ -217,7 +247,9 @@ func (c *Comparison) addAll(ctx context.Context, cursor *scan.Cursor, classOf fu
 
 			c.mu.Lock()
 			for i := 0; i < len(records) && err == nil; i++ {
-				err = c.add(ctx, classOf(chunk[i]), &records[i])
+				class := classOf(chunk[i])
+				c.leavesOut = c.leavesOut || class == multiset.Earlier && chunk[i].Timestamp.UnixMilli() >= c.period
+				err = c.add(ctx, class, &records[i])
 			}
 			c.mu.Unlock()
 			if err != nil {
@@ -240,7 +272,7 @@ func appendRecords(records []record.Record, fetched []*scan.Record) []record.Rec
 }
 
 func (c *Comparison) add(ctx context.Context, class multiset.Class, r *record.Record) error {
-	if class == ignored || c.isExact && (class == multiset.Optional || class == multiset.Earlier) {
+	if class == ignored || class == multiset.Earlier && !c.timesVary || class == multiset.Optional && c.isExact {
 		return nil
 	}
 	content, sample, err := c.contents.of(ctx, r)
@@ -288,6 +320,8 @@ func (c *Comparison) Expect(ctx context.Context, sources []topology.Source, reco
 		case c.use.ByLastRows && c.mayBeDeleted(r):
 			class = multiset.Expirable
 		case c.use.ByLastRows:
+		case r.Timestamp < c.since && !c.timesVary:
+			class = ignored
 		case r.Timestamp < c.since, skipped != nil && r.Offset < offsetIn(skipped, r.Partition):
 			class = multiset.Optional
 		case c.mayBeDeleted(r):
@@ -329,6 +363,10 @@ func (c *Comparison) Finish(ctx context.Context, own []int64) (*Result, error) {
 	}
 
 	o.Unchecked = append(o.Unchecked, c.shortfalls...)
+	if c.leavesOut && len(c.shortfalls) == 0 {
+		o.Skip("some records have times before %s, and the job may have skipped input of those times%s",
+			textOf(c.since), sinceAdvice)
+	}
 	if expired > 0 {
 		o.Skip("Kafka has deleted the first records of the topic, so %d results were not found%s", expired, sinceAdvice)
 	}

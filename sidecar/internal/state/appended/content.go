@@ -1,6 +1,7 @@
 package appended
 
 import (
+	"bytes"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -98,15 +99,21 @@ func (c *contents) decoded(ctx context.Context, r *record.Record) ([]byte, error
 }
 
 // appendSteady appends a JSON object without the values of its volatile fields, which may also be
-// absent. It appends any other value unchanged.
+// absent. It appends any other value unchanged. Below an object with such a field, a member with the
+// same name is another field, unless the query nests its records.
 func (c *contents) appendSteady(dst, value []byte, depth int) []byte {
 	if len(value) == 0 || value[0] != '{' || depth == maxDepth {
 		return append(dst, value...)
 	}
+	below := depth + 1
+	if !c.volatile.Nests && bytes.IndexByte(value[1:], '{') >= 0 && c.hasVolatile(value) {
+		below = maxDepth
+	}
+
 	out := append(dst, '{')
 	err := lazyjson.Members(value, func(name, member []byte) error {
 		if !slices.Contains(c.volatile.Fields, string(name)) {
-			out = append(c.appendSteady(sized.Append(out, name), member, depth+1), ',')
+			out = append(c.appendSteady(sized.Append(out, name), member, below), ',')
 		}
 		return nil
 	})
@@ -114,6 +121,15 @@ func (c *contents) appendSteady(dst, value []byte, depth int) []byte {
 		return append(out[:len(dst)], value...)
 	}
 	return append(out, '}')
+}
+
+// hasVolatile reports whether a member of a JSON object is a volatile field.
+func (c *contents) hasVolatile(object []byte) (found bool) {
+	err := lazyjson.Members(object, func(name, _ []byte) error {
+		found = found || slices.Contains(c.volatile.Fields, string(name))
+		return nil
+	})
+	return found && err == nil
 }
 
 func appendHeaders(dst []byte, headers []record.Header) []byte {

@@ -181,7 +181,7 @@ func (s *Scope) allowForLoss() {
 		s.cutOff(horizon, s.Loss)
 	default: // the results of the remaining input are all right
 		s.provable = max(s.provable, horizon+estimateMargin.Milliseconds())
-		s.noteShortfall(horizon, s.Loss)
+		s.noteShortfall(s.provable, s.Loss)
 	}
 }
 
