@@ -25,7 +25,7 @@ func RiskKinds() []string {
 	return []string{
 		repair.LostHistory, repair.UnknownHistory, repair.EarlierStart, repair.Timing, repair.Calls, repair.Deliveries,
 		repair.OtherWriters, repair.Unfinished, repair.SharedTable, repair.Late, repair.Redriven, repair.LaterRepair,
-		repair.LostState, repair.ParkedDeletes,
+		repair.LostState, repair.ParkedDeletes, repair.Statements,
 	}
 }
 
@@ -156,6 +156,20 @@ func (r *Rebuild) findRisks(plan *repair.Rebuild) {
 			r.addRisk(repair.Deliveries, "sink %s delivers the rebuilt results to its destination", sink.Name)
 		}
 	}
+	r.Risks = append(r.Risks, statementRisks(g, slices.Concat(r.Appends, plan.Kept))...)
+}
+
+// statementRisks returns a risk for each sink that runs the user's SQL, unless its topic is among those
+// to which the replay writes nothing. A new topic counts too, because another one may have had its results.
+func statementRisks(g *topology.Graph, unwritten []string) (risks []Risk) {
+	for _, sink := range g.ReadingBack() {
+		table := topology.DestinationOf(sink).Table
+		if table.RunsStatement() && !slices.Contains(unwritten, sink.Topic) {
+			risks = append(risks, Risk{Kind: repair.Statements, Text: fmt.Sprintf("the statement or DO UPDATE for table %s "+
+				"runs for each replayed result of topic %s, which can add an amount twice", table.Table, sink.Topic)})
+		}
+	}
+	return risks
 }
 
 // lastRecordRisks returns a risk if a sink writes a stream to the upsert topic, and no step before

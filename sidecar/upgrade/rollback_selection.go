@@ -32,7 +32,7 @@ type RollbackOptions struct {
 
 // RollbackRiskKinds returns the values of Risk.Kind in a rollback.
 func RollbackRiskKinds() []string {
-	return []string{repair.Timing, repair.LaterRepair, repair.LostHistory, repair.ParkedDeletes}
+	return []string{repair.Timing, repair.LaterRepair, repair.LostHistory, repair.ParkedDeletes, repair.Statements}
 }
 
 // repairJob returns the repair.Job for running the savepoint's pipeline after the last checkpoint.
@@ -114,10 +114,10 @@ func (r *Rollback) dropUnkeepable(ctx context.Context, job *repair.Job) error {
 // risksWithout returns the risks of a rollback that keeps the given topics and replays the others.
 // The existing rows of an unchanged query are correct, so it is a risk if timing can make its
 // replay differ in any way. In a changed query only a lookup is a risk, because its replay gives
-// each record the current row of the table. Only upsert topics are checked: appended results are
-// written twice in any case.
+// each record the current row of the table. Only upsert topics are checked for that. Appended results
+// are written twice in any case, which is a risk only if a database runs the user's SQL for them.
 func (r *Rollback) risksWithout(job *repair.Job, kept []string) []Risk {
-	risks := job.RepairsUndoneBy(r.saved.Savepoint, kept)
+	risks := append(job.RepairsUndoneBy(r.saved.Savepoint, kept), statementRisks(r.job.Settings.Graph, kept)...)
 	if r.options.Exceptions == nil {
 		return risks
 	}

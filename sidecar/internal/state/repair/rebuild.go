@@ -45,6 +45,9 @@ const (
 	LostState = "lost-state"
 	// ParkedDeletes means that a database user lacks a privilege without which the repair deletes no row.
 	ParkedDeletes = "parked-deletes"
+	// Statements means that a database runs the user's SQL for replayed results, which may have had their
+	// effect already.
+	Statements = "statements"
 )
 
 // Risk is a way in which a rebuild may do harm.
