@@ -152,10 +152,18 @@ func (w *writer) checkNotRun(ctx context.Context, c *conn, t *table, first recor
 	switch {
 	case from.offset > 0 && from.name != t.name: // for the same table, another writer has just started
 		return fmt.Errorf(problem+"to continue where the sink of %s has stopped, run: %s; to apply them all, run: %s",
-			t.name, w.topic, from.name, proceed, begin)
+			t.name, w.topic, from.name, stored.asMove(proceed, from), begin)
 	case delivered:
 		return fmt.Errorf(problem+"restore its rows of %s together with the data; to apply them all, run: %s",
 			t.name, w.topic, sqltable.OffsetsTable, begin)
 	}
 	return nil
+}
+
+// asMove turns proceed, the statement that copies the offsets of the original table, into two that move
+// those of the topic. If the original kept them, a return to its name would apply all later records again.
+func (o offsets) asMove(proceed string, from original) string {
+	ofTopic := " AND topic = " + o.literal(o.topic)
+	return fmt.Sprintf("%s%s; DELETE FROM %s WHERE table_name = %s%[2]s",
+		proceed, ofTopic, o.conn.dialect().quoteTable(offsetsName(from.name)), o.literal(from.name.Table))
 }

@@ -176,11 +176,11 @@ func testStatementNoticesARenamedField(t *testing.T, db anyDatabase) {
 // The table of the offsets stays empty, and the effects are in another.
 func testStatementIsNotRunAgain(t *testing.T, db anyDatabase) {
 	db.Query(createBalances + "; CREATE TABLE first (n int); CREATE TABLE second (n int)")
-	notes := deliveredTopics{}
+	notes, payments := deliveredTopics{}, []string{`{"name":"a","n":1}`}
 	start := func(table string) *driver {
 		target := running(addToBalance)
 		target.Table.Table = table
-		d := open(t, db.URL(), target).add("a", `{"name":"a","n":1}`)
+		d := open(t, db.URL(), target).add("a", payments...)
 		d.sink.deliveries = notes
 		return d
 	}
@@ -188,20 +188,22 @@ func testStatementIsNotRunAgain(t *testing.T, db anyDatabase) {
 		t.Helper()
 		d.fails(words)
 		_, advice, _ := strings.Cut(d.try().Error(), words)
-		statement, _, _ := strings.Cut(advice, ";")
-		db.Query(statement)
+		statements, _, _ := strings.Cut(advice, "; to ")
+		db.Query(statements)
 		d.succeeds()
 		wantRows(t, db, "SELECT sum(n) FROM t", wantSum)
 	}
 
 	start("first").succeeds()
-	followAdvice(start("second"), "has stopped, run: ", "1")
+	payments = append(payments, `{"name":"a","n":10}`)
+	followAdvice(start("second"), "has stopped, run: ", "11")
+	followAdvice(start("first"), "has stopped, run: ", "11") // as after a rollback
 	if db.dialect == pgDialect {
-		db.Query("DROP TABLE second; CREATE TABLE second (n int)")
-		followAdvice(start("second"), "keep the offsets with: ", "1")
+		db.Query("DROP TABLE first; CREATE TABLE first (n int)")
+		followAdvice(start("first"), "keep the offsets with: ", "11")
 	}
 	db.Query("DROP TABLE weir_offsets")
-	followAdvice(start("second"), "to apply them all, run: ", "2")
+	followAdvice(start("first"), "to apply them all, run: ", "22")
 }
 
 func testStatementFollowsAMovedKey(t *testing.T, db anyDatabase) {
