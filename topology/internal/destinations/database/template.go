@@ -3,6 +3,7 @@ package database
 import (
 	"errors"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -24,6 +25,8 @@ type lexicon struct {
 	quotes string
 	// lineComment and placeholder match at the start of a comment, and of the dialect's own parameter.
 	lineComment, placeholder *regexp.Regexp
+	// executed has the beginnings of the comments whose text the server may run.
+	executed []string
 }
 
 var (
@@ -31,7 +34,7 @@ var (
 		hasDollars: true, quotes: `'"`, lineComment: regexp.MustCompile(`^--`), placeholder: regexp.MustCompile(`^\$\d`),
 	}
 	mySQLLexicon = lexicon{
-		hasBackslashes: true, quotes: "'\"`",
+		hasBackslashes: true, quotes: "'\"`", executed: []string{"/*!", "/*M!"},
 		lineComment: regexp.MustCompile(`^(#|--(\s|$))`), placeholder: regexp.MustCompile(`^\?`),
 	}
 
@@ -44,6 +47,7 @@ var (
 var (
 	errUnclosed    = errors.New("has a quote or a comment that is not closed")
 	errPlaceholder = errors.New("has a parameter without a name; write :NAME with the name of a column")
+	errExecuted    = errors.New("has a comment that the server would run; write its text without the comment")
 	errSeveral     = errors.New("has several statements, expected one; combine them with WITH, or CALL a procedure")
 )
 
@@ -88,6 +92,8 @@ func (s *scanner) step() error {
 		s.at += size
 	case s.lineComment.MatchString(rest):
 		s.replace(strings.IndexAny(rest+"\n", "\r\n"), sqltable.Piece{Text: " "})
+	case slices.ContainsFunc(s.executed, func(start string) bool { return strings.HasPrefix(rest, start) }):
+		return errExecuted
 	case strings.HasPrefix(rest, "/*"):
 		return s.blockComment(rest)
 	case first == ';':

@@ -35,6 +35,9 @@ var templates = []struct {
 	{postgresLexicon, `/* /* */`, "", errUnclosed},
 	{mySQLLexicon, "'\\' :a' \"\\\" :a\" `\\` :b # :c\n1--:d", "'\\' :a' \"\\\" :a\" `\\` {b}  \n1--{d}", nil},
 	{mySQLLexicon, `/* /* */ :a $$ :b @n := '?'`, `  {a} $$ {b} @n := '?'`, nil},
+	{mySQLLexicon, `DELETE FROM t /*!50700 WHERE id = :id */`, "", errExecuted},
+	{mySQLLexicon, `DELETE FROM t /*M! LIMIT 1 */`, "", errExecuted},
+	{mySQLLexicon, `'/*!' /* /*! */`, `'/*!'  `, nil},
 	{mySQLLexicon, `a = ?`, "", errPlaceholder},
 	{mySQLLexicon, `'a\'`, "", errUnclosed},
 }
