@@ -5,8 +5,11 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
 
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -34,28 +37,50 @@ func (d *document) findOwnRows(c *Config) (found ownRows) {
 				"its own results only after their checkpoint, so the records of a key until then all find the earlier row; " +
 				"to count, to sum or to keep the first record, use an aggregate or a deduplication"})
 		}
-		if o.Spec == nil || !o.Spec.Arg("lookup").Given() || o.Spec.Arg("lookup").Get("retry").Given() {
+		if o.Spec == nil || !o.Spec.Arg("lookup").Given() || awaitsOwnRows(c, o.Spec.Arg("lookup").Get("retry")) {
 			continue
 		}
 		for _, sink := range c.Graph.ReadingBack() {
 			if mayBe, is := d.writesTableOf(c, sink, o); mayBe {
-				found.add(c.Graph, o, sink, is)
+				found.add(c, o, sink, is)
 			}
 		}
 	}
 	return found
 }
 
-// add adds the finding for a lookup without retries. isCertain is false if sink may write another table
-// of the same name.
-func (found *ownRows) add(g *topology.Graph, lookup *topology.OperatorNode, sink *topology.SinkNode, isCertain bool) {
-	table := topology.DestinationOf(sink).Table
+// commitDelay returns how long a result may wait for its checkpoint, if a lookup is full.
+func commitDelay(c *Config) time.Duration {
+	switch {
+	case c.Checkpoint.Guarantee == "at_least_once":
+		return 0
+	case c.Checkpoint.Alignment == Unaligned:
+		return c.Checkpoint.Interval
+	}
+	return c.Checkpoint.Interval + c.Graph.AlignmentTimeout(c.Checkpoint.AlignmentTimeout)
+}
+
+// awaitsOwnRows reports whether the section retry of a lookup outlasts the checkpoint of a row.
+func awaitsOwnRows(c *Config, retry verb.Arg) bool {
+	pause, pauseErr := duration.Parse(retry.Get("after").Text)
+	times, timesErr := strconv.Atoi(retry.Get("times").Text)
+	return pauseErr == nil && timesErr == nil && float64(pause)*float64(times) > float64(commitDelay(c))
+}
+
+// add adds the finding for a lookup with no retries, or too few. isCertain is false if sink may write
+// another table of the same name.
+func (found *ownRows) add(c *Config, lookup *topology.OperatorNode, sink *topology.SinkNode, isCertain bool) {
+	g, table := c.Graph, topology.DestinationOf(sink).Table
+	remedy, attempts := "to wait for a missing row", max(60, int(3*commitDelay(c).Seconds()))
+	if lookup.Spec.Arg("lookup").Get("retry").Given() {
+		remedy = "its retries must last longer than " + duration.Format(commitDelay(c)) + "; for that"
+	}
 	fault := func(effect string) topology.Fault {
 		return topology.Fault{Path: "operators." + lookup.Name, Message: fmt.Sprintf(
 			"the job also writes table %s, whose rows reach the database only after their checkpoint, so %s; "+
-				"to wait for a missing row, write after SELECT: /*+ LOOKUP('table'='ALIAS', 'retry-predicate'='lookup_miss', "+
-				"'retry-strategy'='fixed_delay', 'fixed-delay'='1s', 'max-attempts'='60') */ (lookup.retry in YAML)",
-			table.Table, effect)}
+				"%s, write after SELECT: /*+ LOOKUP('table'='ALIAS', 'retry-predicate'='lookup_miss', "+
+				"'retry-strategy'='fixed_delay', 'fixed-delay'='1s', 'max-attempts'='%d') */ (lookup.retry in YAML)",
+			table.Table, effect, remedy, attempts)}
 	}
 
 	// A lookup that feeds the sink itself would wait in vain for its own row.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -180,6 +181,38 @@ func TestALookupOfRowsThatTheJobWrites(t *testing.T) {
 		}
 		if got != c.want {
 			t.Errorf("%+v: got %s", c, got)
+		}
+	}
+}
+
+// The test follows the advice of each refusal.
+func TestRetriesMustOutlastTheCheckpointOfOwnRows(t *testing.T) {
+	t.Setenv("OWN_ROWS_URL", "postgres://127.0.0.1:1/shop")
+	const eachMinute = "SET 'execution.checkpointing.interval' = '1 min';"
+	few := strings.Replace(retryHint, "'60'", "'1'", 1)
+	for _, c := range []struct {
+		settings, hint string
+		isRefused      bool
+	}{
+		{"", few, true},
+		{"", strings.Replace(few, "'1s'", "'10s'", 1), false},
+		{eachMinute, "", true},
+		{eachMinute, retryHint, true},
+		{eachMinute + "SET 'weir.checkpoint.guarantee' = 'at_least_once';", few, false},
+	} {
+		parse := func(hint string) error {
+			statements := strings.Replace(addAndUse, "results SELECT", "results SELECT "+hint, 1)
+			_, err := Parse("job.sql", fmt.Appendf([]byte(c.settings), ownRowsScript, "", statements), nil)
+			return err
+		}
+		err := parse(c.hint)
+		advised := regexp.MustCompile(`/\*\+.*\*/`).FindString(fmt.Sprint(err))
+		if (err != nil) != c.isRefused || (advised != "") != c.isRefused {
+			t.Errorf("%+v: got %v", c, err)
+		}
+		err = parse(strings.Replace(advised, "ALIAS", "n", 1))
+		if c.isRefused && err != nil {
+			t.Errorf("%+v: with the advised hint: %v", c, err)
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/weirstream/weir/app/offline"
@@ -142,6 +143,31 @@ func TestALookupAsksOnlyForItsKey(t *testing.T) {
 	a.expect(t, "GET /p/a")
 	j.expect("out", `{"id":"a","name":null}`, `{"id":"a","name":null}`)
 	j.expectErrors("segment . or ..", "segment . or ..")
+}
+
+func TestTheHintRetriesAMissOfAnAPI(t *testing.T) {
+	const options = ", 'http.source.lookup.ignored-response-codes' = '404', 'lookup.cache' = 'PARTIAL', " +
+		"'lookup.partial-cache.max-rows' = '9'"
+	const hint = "SELECT /*+ LOOKUP('table'='p', 'retry-predicate'='lookup_miss', 'retry-strategy'='fixed_delay', " +
+		"'fixed-delay'='5ms', 'max-attempts'='2') */"
+	var requests atomic.Int32
+	a := newAPI(t, func(w http.ResponseWriter, _ *http.Request) {
+		switch requests.Add(1) {
+		case 2: // an empty body
+		case 3:
+			fmt.Fprint(w, `{"name":"Ann"}`)
+		default:
+			w.WriteHeader(http.StatusNotFound)
+		}
+	})
+	a.Start()
+
+	j := startScript(t, strings.Replace(fmt.Sprintf(asking, a.URL+"/{{id}}", options, ""), "SELECT", hint, 1))
+	j.send(`{"payee":"a"}`, `{"payee":"b"}`, `{"payee":"a"}`)
+	must(t, j.Finish(t.Context()))
+	a.expect(t, "GET /a", "GET /a", "GET /a", "GET /b", "GET /b", "GET /b")
+	j.expect("out", `{"id":"a","name":"Ann"}`, `{"id":"a","name":"Ann"}`)
+	j.expectErrors()
 }
 
 func TestALookupFollowsOnlyListedURLs(t *testing.T) {
