@@ -54,6 +54,7 @@ func runComparisons(t *testing.T, create func(*testing.T) anyDatabase) {
 		"moved_keys":    testRepairAfterKeysHaveMoved,
 		"appends":       testAppendedRows,
 		"merged_keys":   testMergedKeys,
+		"collation":     testKeysOfALooseCollation,
 		"read_back":     testRepairReadsItsRowsBack,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, create(t)) })

@@ -14,19 +14,34 @@ import (
 // In these tests, each statement succeeds, and the table is wrong all the same.
 
 func testMergedKeys(t *testing.T, db anyDatabase) {
-	if db.dialect != pgDialect {
-		t.Skip("a writer for MySQL does not apply the second spelling of a key")
-	}
-	db.Query("CREATE TABLE t (id char(9) PRIMARY KEY, n int)")
+	// A writer for MySQL refuses a trailing space for a char column, so numbers are merged there.
+	db.Query("CREATE TABLE t (id " + db.either("char(9)", "int") + " PRIMARY KEY, n int)")
 	l := &wholeLog{driver: open(t, db.URL(), sqltable.Spec{Key: fields(schema.String, "id")})}
-	l.add(`{"id":"aa"}`, `{"n":1}`).add(`{"id":"aa "}`, `{"n":1}`).add(`{"id":"aa  "}`, `{"n":2}`)
-	l.add(`{"id":"b "}`, `{"n":3}`, "-").add(`{"id":"b"}`, `{"n":4}`)
-	l.add(`c`, `{"n":5}`).add(`{"id":"c"}`, `{"n":6}`).succeeds()
+	key := func(padded, number string) string { return `{"id":"` + db.either(padded, number) + `"}` }
+	l.add(key("aa", "7"), `{"n":1}`).add(key("aa ", "07"), `{"n":1}`).add(key("aa  ", "007"), `{"n":2}`)
+	l.add(key("b ", "08"), `{"n":3}`, "-").add(key("b", "8"), `{"n":4}`)
+	l.add(`9`, `{"n":5}`).add(`{"id":"9"}`, `{"n":6}`).succeeds()
 
 	got := l.wantCounts("equal=3 missing=2")
 	if got.Merged != 2 || got.Repairable() || got.Examples[0].Fault != verification.Merged {
 		t.Errorf("got %+v", got)
 	}
+}
+
+// A writer for MySQL parks a key that the collation takes for another. Once that is rejected, its row is missing.
+func testKeysOfALooseCollation(t *testing.T, db anyDatabase) {
+	if db.dialect == pgDialect {
+		t.Skip("PostgreSQL merges such keys")
+	}
+	db.Query("CREATE TABLE t (id varchar(9) COLLATE utf8mb4_general_ci PRIMARY KEY, n int)")
+	l := &wholeLog{driver: open(t, db.URL(), sqltable.Spec{Key: fields(schema.String, "id"), Rejects: rejects})}
+	l.add("ann", `{"n":1}`).add("Ann", `{"n":2}`).succeeds()
+
+	l.wantCounts("equal=1 missing=1")
+	if got := l.compare(true).Repair; got.Refused != 1 || got.Written != 0 {
+		t.Errorf("got %+v", got)
+	}
+	wantRows(t, db, "SELECT id, n FROM t", "ann|1")
 }
 
 func testRepairReadsItsRowsBack(t *testing.T, db anyDatabase) {
