@@ -34,6 +34,8 @@ type verifyCommand struct {
 	// lateTopics are the topics whose rows lack late records, and lateBy is the --count-late for them.
 	lateTopics []string
 	lateBy     time.Duration
+	// damaged has the labels of the outputs that are known to be wrong, although this run may find no difference.
+	damaged []string
 	// lacksState is true if the job's last checkpoint is lost.
 	lacksState bool
 	// differences are those of the upsert topics.
@@ -83,7 +85,7 @@ Exit status: 0 all rows are right, 5 rows are wrong, 6 no row differs but some w
 	f.StringVar(&c.since, "since", "", "check only the results from this time on, such as 2026-01-31 or 1d")
 	countLateFlag(f, &c.options.CountLate)
 	f.BoolVar(&c.ignoreForeign, "ignore-foreign", false, "do not report the rows of a table whose keys its topic lacks")
-	f.BoolVar(&c.allowUnchecked, "allow-unchecked", false, "exit with status 0 instead of 6")
+	f.BoolVar(&c.allowUnchecked, "allow-unchecked", false, "exit with status 0 instead of 6, unless damage is known")
 	f.StringSliceVar(&c.allowedDoubts, "allow-doubt", nil, "topics or tables whose rows in doubt count as not checked")
 	c.output = outputFlag(c.cmd, "text", "json")
 	return c.cmd
@@ -111,7 +113,9 @@ func (c *verifyCommand) runE(cmd *cobra.Command, args []string) error {
 	}
 	if !c.lacksState { // the store may not be the job's
 		c.storeOutcomes(ctx, func(earlier []verification.Outcome) []verification.Outcome {
-			return verification.Add(earlier, report)
+			outcomes := verification.Add(earlier, report)
+			c.noteUnrepaired(&outcomes[len(outcomes)-1])
+			return outcomes
 		})
 	}
 
@@ -156,7 +160,9 @@ func (c *verifyCommand) compare(ctx context.Context) (_ *verification.Report, er
 	}
 	report.Outputs = append(report.Outputs, tables...)
 
-	c.noteDamage(ctx, report.Outputs)
+	if err := c.noteDamage(ctx, report.Outputs); err != nil {
+		return nil, err
+	}
 	for i := range report.Outputs {
 		if o := &report.Outputs[i]; slices.Contains(c.allowedDoubts, o.Name) {
 			o.AllowDoubts()
@@ -183,6 +189,10 @@ func (c *verifyCommand) verdictOf(r *verification.Report) error {
 	case r.Verdict == verification.InDoubt:
 		outputs := strings.Join(r.Labels(verification.InDoubt), " and ")
 		return verdictError{fmt.Errorf("rows differ in %s, and may be wrong", outputs), exitInDoubt}
+	case len(c.damaged) > 0:
+		outputs := strings.Join(slices.Compact(slices.Sorted(slices.Values(c.damaged))), " and ")
+		return verdictError{fmt.Errorf("this run has found no difference, but damage is known in %s; "+
+			"weir status shows how to repair or acknowledge it", outputs), exitUnchecked}
 	case r.Verdict == verification.Unchecked && !c.allowUnchecked:
 		return verdictError{errors.New("no difference was found, but not all results were checked"), exitUnchecked}
 	}

@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strconv"
 
@@ -13,26 +14,39 @@ import (
 )
 
 // A replay skips the same records as the job did, and drops the same late ones. Equal rows therefore
-// prove nothing for an output with known damage, and weir verify does not call it right.
+// prove nothing for an output with known damage, and weir verify does not call it right. Nor does
+// --allow-unchecked let it pass.
 
 // noteDamage marks the outputs that the job's unacknowledged damage affects.
-func (c *verifyCommand) noteDamage(ctx context.Context, outputs []verification.Output) {
+func (c *verifyCommand) noteDamage(ctx context.Context, outputs []verification.Output) error {
 	known, err := c.knownDamage(ctx)
+	if err != nil && !c.tablesOnly && !c.lacksState { // the tables alone can be verified without the checkpoint store
+		return fmt.Errorf("reading the damage that the job knows of: %w", err)
+	}
+
 	for i := range outputs {
 		o := &outputs[i]
-		if err != nil && !c.tablesOnly { // the tables alone can be verified without the checkpoint store
-			o.Skip("the damage that the job knows of cannot be read: %v", err)
-		}
-
 		for _, e := range known {
 			isLate := e.Kind == damage.Late
-			switch {
-			case len(e.Topics) > 0 && !slices.Contains(e.Topics, cmp.Or(o.Topic, o.Name)):
-			case isLate && slices.Contains(c.options.Accepted, "late"):
-			case isLate && c.noteLate(o):
-			default:
+			isAffected := len(e.Topics) == 0 || slices.Contains(e.Topics, cmp.Or(o.Topic, o.Name))
+			if !isAffected || isLate && slices.Contains(c.options.Accepted, "late") {
+				continue
+			}
+			c.damaged = append(c.damaged, o.Label())
+			if !isLate || !c.noteLate(o) {
 				o.Skip("the job knows of damage: %s; weir status shows how to repair or acknowledge it", e.Text)
 			}
+		}
+	}
+	return nil
+}
+
+// noteUnrepaired marks the outputs in which an earlier run has found wrong rows that this run, whose
+// outcome is given, could not check.
+func (c *verifyCommand) noteUnrepaired(o *verification.Outcome) {
+	for _, label := range o.Differing {
+		if slices.Contains(o.Unchecked, label) && !slices.Contains(o.InDoubt, label) {
+			c.damaged = append(c.damaged, label)
 		}
 	}
 }

@@ -68,7 +68,7 @@ func (c *verifyCommand) compareTopics(ctx context.Context) ([]verification.Outpu
 func topicOutput(d *upgrade.Difference) verification.Output {
 	o := verification.Output{
 		Kind: verification.Topic, Name: d.Topic, Missing: d.Added, Extra: d.Deleted, Different: d.Changed,
-		Unchecked: d.Shortfalls, Compared: d.Compared,
+		Unchecked: d.Shortfalls, Compared: d.Compared, Notes: d.Notes,
 	}
 	for _, e := range d.Examples {
 		fault := verification.Different
@@ -139,8 +139,10 @@ func (c *verifyCommand) adviseRepair(ctx context.Context, report *verification.R
 // tables of the topics that it computes. left describes the tables whose topics cannot be computed.
 func withTopicsOfTables(report *verification.Report, topics []string) (all, left []string) {
 	for _, table := range report.Outputs {
+		// A note names the columns that were left out. A rebuild would give them other values in all rows.
 		isRight := func(o verification.Output) bool {
-			return o.Kind == verification.Topic && o.Name == table.Topic && o.Verdict == verification.Right
+			return o.Kind == verification.Topic && o.Name == table.Topic && o.Verdict == verification.Right &&
+				len(o.Notes) == 0
 		}
 		switch {
 		case table.Kind != verification.Table || !table.Repairable() || slices.Contains(topics, table.Topic):

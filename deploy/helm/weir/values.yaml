@@ -126,7 +126,7 @@ rebuild:
   timeoutSeconds: 3600
 
 # CronJobs that run weir verify. Their pods have the labels and annotations of upgradeCheck. A Job
-# fails if rows differ, even if they are in doubt, and weir status shows the last outcome.
+# fails if rows differ, even in doubt, or if damage is known. weir status shows the last outcome.
 verify:
   # For the whole check, such as "0 3 * * *". It replays the input, and keeps the state in an emptyDir.
   schedule: ""

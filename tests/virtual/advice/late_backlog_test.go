@@ -64,7 +64,7 @@ func TestDroppedLateRecordsAreNoDifference(t *testing.T) {
 		u.edit("INSERT", "CREATE TABLE counts WITH ('topic' = 'counts') LIKE totals;\n"+
 			"INSERT INTO counts SELECT customer, COUNT(*) FROM orders GROUP BY customer;\nINSERT")
 		u.dropALateOrder()
-		u.ends(u.start("weir verify job.sql"), statusUnchecked).
+		u.ends(u.start("weir verify job.sql --allow-unchecked"), statusUnchecked).
 			says("topic counts its query right", "topic totals its query not checked", "--accept=late takes them as right")
 		u.run("weir verify job.sql --accept=late").says("are right")
 		u.acknowledge()

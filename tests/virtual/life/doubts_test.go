@@ -1,8 +1,10 @@
 package life
 
 import (
+	"bytes"
 	"context"
 	"fmt"
+	"os"
 	"regexp"
 	"sync"
 	"testing"
@@ -121,7 +123,7 @@ func TestADamagedTopicIsNotCalledRight(t *testing.T) {
 		j.awaitRows(1, 5)
 		j.awaitVerdict(time.Minute, jobstatus.VerdictDamaged)
 
-		said := j.expect(statusUnchecked, "verify", "the job knows of damage: --seek")
+		said := j.expect(statusUnchecked, scheduled, "the job knows of damage: --seek", "damage is known in topic copied;")
 		if !regexp.MustCompile(`topic summed +its query +right`).MatchString(said) {
 			j.t.Fatal(said)
 		}
@@ -153,8 +155,82 @@ func TestABusyCompactedTableDoesNotSwitchTheCheckOff(t *testing.T) {
 	})
 }
 
-// The keys keep expiring, and one partition is three seconds behind.
-func TestAJobWithATTLIsRightUnderTraffic(t *testing.T) {
+func TestABusyTableWithChangeEventsDoesNotSwitchTheCheckOff(t *testing.T) {
+	testrun.Slow(t)
+	withStock(t, func(j *stockJob) {
+		j.expect(0, "verify")
+		j.job.stop(j.instance)
+		j.send("u 3", "u 4")
+		j.compact()
+		j.expect(0, scheduled, "compaction has overtaken the replay", "the rows of stock come from the job's own state")
+	})
+}
+
+// The job keeps the row 3, whose tombstone is gone. No later record explains that, as one does for row 4.
+func TestABusyTableHidesNoDeletedRow(t *testing.T) {
+	withFlatStock(t, func(j *stockJob) {
+		j.job.stop(j.instance)
+		j.loseDelete()
+		j.expect(statusInDoubt, scheduled, "extra: key", "other rows of table stock")
+	})
+}
+
+func TestWrongRowsDoNotPassOnceTheirInputIsGone(t *testing.T) {
+	testrun.Slow(t)
+	withSales(t, noTTL+sumSales, 1, func(j *stockJob) {
+		j.overwrite("summed", nil, 0)
+		j.expect(statusDiffers, scheduled)
+		must(j.t, j.broker.DeleteRecords("sales", 0, 2))
+		j.expect(statusUnchecked, scheduled, "damage is known in topic summed")
+	})
+}
+
+// wideTable writes the topic summed with a further column.
+const wideTable = `CREATE TABLE wide (id INT PRIMARY KEY NOT ENFORCED, a INT, b STRING)
+  WITH ('connector' = 'upsert-kafka', 'topic' = 'summed', 'key.format' = 'json', 'value.format' = 'json');
+`
+
+func TestUnsteadyColumnsAreNoDifferenceInTheRowsOfTheJob(t *testing.T) {
+	testrun.Slow(t)
+	const lookUp = "INSERT INTO wide SELECT s.id, s.a, 'x' || CAST(t.a AS STRING) FROM sales s LEFT JOIN stock" +
+		asOfNow + "t ON t.id = s.id;"
+	const stamp = "INSERT INTO wide SELECT id, a, 'x' || CAST(NOW() AS STRING) FROM sales;"
+	for name, c := range map[string]struct {
+		query, says, afterEdit string
+		want                   int
+	}{
+		"lookup": {lookUp, "in 2 of the rows that the job has written", "3 rows are", statusUnchecked},
+		"clock":  {stamp, "random values: b\n", "5 rows are", 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withSales(t, noTTL+wideTable+flatStockScript()+c.query, 1, func(j *stockJob) {
+				j.send("c 1", "c 2")
+				j.awaitRows(1, 2)
+				j.expect(c.want, "verify", c.says)
+				j.expect(0, scheduled)
+				j.expect(statusDiffers, "verify --accept=timing")
+
+				// Another producer changes only the unsteady column.
+				row := j.broker.records("summed")[0].Value
+				j.overwrite("summed", regexp.MustCompile(`(,"b":.*)?}$`).ReplaceAll(row, []byte(`,"b":"x"}`)), 0)
+				j.expect(statusInDoubt, scheduled, "1 row is in doubt")
+
+				// After an edit, that column has values of another query in the job's own rows.
+				j.job.stop(j.instance)
+				script, err := os.ReadFile(j.file)
+				must(j.t, err)
+				must(j.t, os.WriteFile(j.file, bytes.Replace(script, []byte("'x'"), []byte("'y'"), 1), 0o600))
+				j.start()
+				must(j.t, j.sell(j.t.Context(), 7, 0, 0))
+				j.expect(statusInDoubt, scheduled, c.afterEdit+" in doubt")
+			})
+		})
+	}
+}
+
+// withExpiringSales runs test while the keys of a sum keep expiring. Every other sale goes to a partition
+// that is three seconds behind. idOf returns the ID of sale n.
+func withExpiringSales(t *testing.T, idOf func(n int) int, test func(*stockJob)) {
 	testrun.Slow(t)
 	withSales(t, "SET 'table.exec.state.ttl' = '1s';"+sumSales, 2, func(j *stockJob) {
 		time.Sleep(4 * time.Second) // the times of each partition ascend
@@ -163,12 +239,27 @@ func TestAJobWithATTLIsRightUnderTraffic(t *testing.T) {
 		defer selling.Wait()
 		defer stop()
 		selling.Go(func() {
-			for n := 0; j.sell(ctx, 4+n%51, n%2, time.Duration(n%2)*3*time.Second) == nil; n++ {
+			for n := 0; j.sell(ctx, idOf(n), n%2, time.Duration(n%2)*3*time.Second) == nil; n++ {
 				time.Sleep(97 * time.Millisecond)
 			}
 		})
 
 		time.Sleep(5 * time.Second) // each key has a row
-		j.expect(0, scheduled, "are right")
+		test(j)
+	})
+}
+
+// Each key has expired in both partitions when it returns, so no sale waits.
+func TestAJobWithATTLIsRightUnderTraffic(t *testing.T) {
+	withExpiringSales(t, func(n int) int { return 4 + n%51 }, func(j *stockJob) { j.expect(0, "verify", "are right") })
+}
+
+// Each key returns after two seconds. A sale in the first partition then waits until the other one shows
+// whether its key has expired, so the job holds results at each checkpoint.
+func TestHeldResultsAreNoDifference(t *testing.T) {
+	withExpiringSales(t, func(n int) int { return 4 + n%20 }, func(j *stockJob) {
+		j.expect(0, scheduled, "keys only during the comparison")
+		j.overwrite("summed", []byte(`{"id":0,"a":7}`), 0)
+		j.expect(statusInDoubt, scheduled, "1 row is in doubt")
 	})
 }

@@ -20,11 +20,11 @@ spec:
   concurrencyPolicy: Forbid
   jobTemplate:
     spec:
-      # Status 1 may pass, as when a broker restarts. Statuses 5 and 7 mean that rows differ.
+      # Status 1 may pass, as when a broker restarts. Statuses 5 and 7 mean that rows differ, and 6 known damage.
       backoffLimit: 1
       podFailurePolicy:
         rules:
-          - {action: FailJob, onExitCodes: {operator: In, values: [2, 3, 5, 7]}}
+          - {action: FailJob, onExitCodes: {operator: In, values: [2, 3, 5, 6, 7]}}
       activeDeadlineSeconds: {{ int (default 3600 $verify.timeoutSeconds) }}
       template: {{- include "weir.commandPod" (dict "root" $ "role" $role "args" $args "configMap" (include "weir.configMap" $)) | nindent 8 }}
 {{- end }}

@@ -31,6 +31,8 @@ type Difference struct {
 	// Shortfalls say why rows might stay wrong.
 	Shortfalls []string  `json:"shortfalls,omitempty"`
 	Examples   []Example `json:"examples,omitempty"`
+	// Notes say what a verification has left out of its comparison.
+	Notes []string `json:"-"`
 	// Doubts say why the counted rows need not be wrong. Only weir verify sets them.
 	Doubts []verification.Doubt `json:"-"`
 	// Compared is true if the replay was compared with the rows of the topic.
@@ -76,11 +78,13 @@ type outputs struct {
 	// appends is Options.Appends, and sources are those of the round's plan.
 	appends map[string]Expect
 	sources []topology.Source
-	// mu guards topics and suspects during a round.
+	// mu guards topics, suspects and unsteady during a round.
 	mu     sync.Mutex
 	topics map[string]*Difference
 	// suspects has the keys that may only seem to differ. It is nil unless the replay verifies.
 	suspects *keySets
+	// unsteady has the topics whose changed rows are counted only after a second comparison.
+	unsteady map[string]*unsteadyTopic
 	// late describes the records that the replay has found late. mu guards it too.
 	late Late
 }
@@ -138,7 +142,15 @@ func (o *outputs) Correct(topic string, r *record.Record, hasRow bool) {
 	if o.suspects != nil && !hasRow && r.Value == nil {
 		return
 	}
+	if t := o.unsteady[topic]; t != nil && hasRow && r.Value != nil {
+		t.putAside(r)
+		return
+	}
+	o.count(topic, r, hasRow)
+}
 
+// count is the part of Correct that adds to the Difference. During a round, the caller holds o.mu.
+func (o *outputs) count(topic string, r *record.Record, hasRow bool) {
 	d := o.of(topic)
 	count := &d.Added
 	if r.Value == nil {
@@ -181,6 +193,9 @@ func (r *Replay) Compare(ctx context.Context, last *checkpoint.Manifest) (list [
 	for _, c := range outcome.Outputs {
 		d := r.outputs.of(c.Topic)
 		d.Shortfalls, d.Compared = repair.Shortfalls(&c), c.Skipped == "" && !c.Denied
+		if err := r.compareUnsteady(ctx, &c, last, d); err != nil {
+			return nil, fmt.Errorf("comparing the columns of topic %s: %w", c.Topic, err)
+		}
 		if err := r.dropReplaced(ctx, &c, d); err != nil {
 			return nil, fmt.Errorf("reading the newest records of topic %s: %w", c.Topic, err)
 		}

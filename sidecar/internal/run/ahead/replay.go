@@ -97,6 +97,7 @@ func Open(ctx context.Context, o Options, last *checkpoint.Manifest) (*Replay, e
 		r.Close()
 		return nil, err
 	}
+	r.outputs.unsteady = r.unsteadyTopics(last)
 	return r, nil
 }
 

@@ -5,10 +5,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/weirstream/weir/checkpoint"
-	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/internal/formats/tablerow"
 	"github.com/weirstream/weir/record"
@@ -63,7 +61,8 @@ func (j *Job) CompareTables(
 	r.JobRows = nil
 	replayed := stored.CheckpointEntries(stored.Checkpoint{Manifest: m}, j.Settings, catalog)
 	for _, table := range slices.Sorted(maps.Keys(m.Repair.JobRows)) {
-		diff, err := j.diffTable(ctx, table, replayed)
+		keys := newKeySet()
+		diff, err := j.diffTable(ctx, table, replayed, keys)
 		if err != nil {
 			return nil, "", fmt.Errorf("comparing the replayed table %s with the job's: %w", table, err)
 		}
@@ -82,43 +81,19 @@ func (j *Job) CompareTables(
 			return &r, diff.String(), nil
 		}
 		if inDoubt {
-			keys := diff.Missing + diff.Extra + diff.Outdated + diff.Reread
-			j.Differing[table] = TableDoubt{Keys: keys, Overtaken: keys > 0 && keys <= j.compactedSince(ctx, table)}
+			if j.Differing[table], err = j.doubtOf(ctx, table, diff, keys); err != nil {
+				return nil, "", fmt.Errorf("reading the newest records of table %s: %w", table, err)
+			}
 		}
 	}
 	return &r, "", nil
 }
 
-// TableDoubt describes a table whose rows after a replay differ from the job's.
-type TableDoubt struct {
-	// Keys counts the rows that differ.
-	Keys int64
-	// Overtaken is true if records after the job's checkpoint can have replaced those of all these rows,
-	// through compaction.
-	Overtaken bool
-}
-
-// compactedSince returns the number of offsets that the compacted topics of a table have gained since
-// j.Last. It leaves out those that it cannot read.
-func (j *Job) compactedSince(ctx context.Context, table string) (offsets int64) {
-	byTopic := map[string][]record.Position{}
-	for _, p := range positionsOfTable(j.Last.Positions, table) {
-		byTopic[p.Topic] = append(byTopic[p.Topic], p)
-	}
-	for topic, positions := range byTopic {
-		if policy, _ := j.cleanupPolicy(ctx, topic); !strings.Contains(policy, "compact") {
-			continue
-		}
-		ends, _ := j.Kafka.ListOffsets(ctx, partitionsOf(topic, len(positions)), kafka.Latest, kafka.ReadCommitted)
-		for _, p := range positions {
-			offsets += max(ends[kafka.TopicPartition{Topic: topic, Partition: p.Partition}]-p.Offset, 0)
-		}
-	}
-	return offsets
-}
-
-// diffTable compares the rows of a table source in a replay with those in j.Last.
-func (j *Job) diffTable(ctx context.Context, table string, replayed stored.Entries) (tablediff.Diff, error) {
+// diffTable compares the rows of a table source in a replay with those in j.Last. It adds the keys that
+// differ to keys.
+func (j *Job) diffTable(
+	ctx context.Context, table string, replayed stored.Entries, keys *keySet,
+) (tablediff.Diff, error) {
 	scratch, err := statedir.NewScratch(j.Settings)
 	if err != nil {
 		return tablediff.Diff{}, err
@@ -130,7 +105,7 @@ func (j *Job) diffTable(ctx context.Context, table string, replayed stored.Entri
 	}
 	own := stored.CheckpointEntries(stored.Checkpoint{Manifest: j.Last}, j.Settings, j.Catalog)
 	return tablediff.Compare(rowsOf(own), rowsOf(replayed), tablediff.Options{
-		Dir: scratch.Dir(), SameClock: j.keepsEventTime(table),
+		Dir: scratch.Dir(), SameClock: j.keepsEventTime(table), Counted: keys.add,
 	})
 }
 

@@ -26,6 +26,8 @@ type Options struct {
 	Dir string
 	// SameClock is true if the times in the versions of both sides come from the same field.
 	SameClock bool
+	// Counted, unless it is nil, gets each key that the Diff counts.
+	Counted func(key []byte)
 }
 
 // Diff counts the keys whose rows differ. It leaves out a key that is unsettled on either side. It
@@ -67,13 +69,13 @@ func Compare(job, replay Table, o Options) (Diff, error) {
 	var current pair
 	err := sorter.Drain(func(item spill.Item) error {
 		if !bytes.Equal(item.Key, current.key) {
-			d.add(&current, o.SameClock)
+			d.add(&current, o)
 			current = pair{key: item.Key}
 		}
 		current.decode(item.Value)
 		return nil
 	})
-	d.add(&current, o.SameClock)
+	d.add(&current, o)
 	return d, err
 }
 
@@ -116,7 +118,7 @@ func (p *pair) decode(value []byte) {
 	p.present[side] = true
 }
 
-func (d *Diff) add(p *pair, sameClock bool) {
+func (d *Diff) add(p *pair, o Options) {
 	job, replay := p.rows[ofJob], p.rows[ofReplay]
 	if job.JSON != nil {
 		d.JobRows++
@@ -125,7 +127,7 @@ func (d *Diff) add(p *pair, sameClock bool) {
 		d.Rows++
 	}
 
-	age := compareVersions(replay.Version, job.Version, sameClock)
+	age := compareVersions(replay.Version, job.Version, o.SameClock)
 	switch {
 	case p.unsettled, bytes.Equal(job.JSON, replay.JSON):
 		return
@@ -141,6 +143,9 @@ func (d *Diff) add(p *pair, sameClock bool) {
 		d.Reread++
 	default:
 		return
+	}
+	if o.Counted != nil {
+		o.Counted(p.key)
 	}
 	if len(d.Keys) < maxKeys {
 		d.Keys = append(d.Keys, string(p.key[:min(len(p.key), maxKeyBytes)]))

@@ -202,7 +202,7 @@ func TestTheChartSchedulesVerifications(t *testing.T) {
 	for _, want := range []string{
 		"name: orders-weir-verify", `schedule: "0 3 * * *"`, args + `"--ignore-foreign"]`,
 		"name: orders-weir-tables", `schedule: "@hourly"`, args + `"--tables-only","--ignore-foreign"]`,
-		"\n      template:\n        metadata:\n", "\n          restartPolicy: Never\n", "values: [2, 3, 5, 7]",
+		"\n      template:\n        metadata:\n", "\n          restartPolicy: Never\n", "values: [2, 3, 5, 6, 7]",
 	} {
 		if err != nil || !strings.Contains(out, want) {
 			t.Fatalf("%q is missing: %v: %s", want, err, out)
