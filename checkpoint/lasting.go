@@ -3,6 +3,7 @@ package checkpoint
 import (
 	"errors"
 
+	"github.com/weirstream/weir/internal/report/damage"
 	"github.com/weirstream/weir/record"
 )
 
@@ -22,10 +23,17 @@ const (
 	cutsOperator   = "weir.cuts"
 	// appendedOperator has Written.Appended.
 	appendedOperator = "weir.appended"
+	// lateOperator has the entries of Damage for late records, which a binary that knows only
+	// damageOperator would refuse there.
+	lateOperator = "weir.late_damage"
 )
 
 // appendLasting appends the handles that m needs.
 func (m *Manifest) appendLasting(states []record.StateHandle) []record.StateHandle {
+	late, others := splitLate(m.Damage)
+	if len(late) > 0 {
+		states = append(states, supplement(lateOperator, late))
+	}
 	if m.Written != nil && len(m.Written.Appended) > 0 {
 		states = append(states, supplement(appendedOperator, m.Written.Appended))
 	}
@@ -50,8 +58,8 @@ func (m *Manifest) appendLasting(states []record.StateHandle) []record.StateHand
 	if len(m.Totals) > 0 {
 		states = append(states, supplement(totalsOperator, m.Totals))
 	}
-	if len(m.Damage) > 0 {
-		states = append(states, supplement(damageOperator, m.Damage))
+	if len(others) > 0 {
+		states = append(states, supplement(damageOperator, others))
 	}
 	return states
 }
@@ -68,7 +76,30 @@ func (m *Manifest) unpackLasting() error {
 		m.cutSupplement(sinksOperator, &m.Sinks),
 		m.cutSupplement(cutsOperator, &m.Sinks.Cuts),
 		m.unpackAppended(),
+		m.unpackLate(),
 	)
+}
+
+func isLate(e damage.Entry) bool { return e.Kind == damage.Late }
+
+func splitLate(all damage.List) (late, others damage.List) {
+	for _, e := range all {
+		if isLate(e) {
+			late = append(late, e)
+		} else {
+			others = append(others, e)
+		}
+	}
+	return late, others
+}
+
+func (m *Manifest) unpackLate() error {
+	var late damage.List
+	err := m.cutSupplement(lateOperator, &late)
+	if late != nil {
+		m.Damage = m.Damage.Merge(late)
+	}
+	return err
 }
 
 func (m *Manifest) unpackTableStarts() error {

@@ -5,6 +5,7 @@ import (
 	"os"
 	"reflect"
 	"testing"
+	"time"
 
 	"github.com/weirstream/weir/internal/report/damage"
 	"github.com/weirstream/weir/internal/report/rates"
@@ -65,6 +66,25 @@ func TestLateRecordsMatchTheirGoldenFile(t *testing.T) {
 		Rebuildable: true, Late: damage.Lateness{Count: 3, Earliest: 1_700_000_000_000, DelayMillis: 91_000},
 	}}
 	checkGolden(t, "late-manifest.json", m, (*Manifest).Encode, Decode)
+}
+
+// The last release must read the newest manifest to follow a rollback request. It refuses the member "late".
+func TestLateRecordsAreHiddenFromTheLastRelease(t *testing.T) {
+	m := lastingManifest()
+	late := damage.Entry{Kind: damage.Late, Text: "late records", Late: damage.Lateness{Count: 3}}
+	m.Damage = m.Damage.Add(late, documentTime.Add(-time.Hour))
+
+	states := m.appendLasting(nil)
+	if last := states[len(states)-1]; !reflect.DeepEqual(last, supplement(damageOperator, sampleDamage())) {
+		t.Errorf("that release reads %s", last.Inline)
+	}
+	read := &Manifest{States: states}
+	if err := read.unpackLasting(); err != nil || !reflect.DeepEqual(read.Damage, m.Damage) {
+		t.Errorf("this release reads %+v (%v), want %+v", read.Damage, err, m.Damage)
+	}
+	if got := (&Savepoint{Damage: m.Damage}).version(); got != marksSavepointVersion {
+		t.Errorf("a savepoint with them has version %d", got)
+	}
 }
 
 // An earlier release decodes a manifest without unpackLasting.

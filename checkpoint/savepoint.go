@@ -41,8 +41,8 @@ const WrittenSavepointVersion = 7
 // damageSavepointVersion adds the known damage. It is written only if there is some.
 const damageSavepointVersion = 8
 
-// marksSavepointVersion adds the marks of the positions, and the offsets of append topics. It is
-// written only if there is one of those.
+// marksSavepointVersion adds the marks of the positions, the offsets of append topics, and the
+// damage of late records. It is written only if there is one of those.
 const marksSavepointVersion = 9
 
 // Savepoint is the state of a job at one committed checkpoint, in a form that depends on no back
@@ -116,7 +116,7 @@ type savepointEnvelope struct {
 
 // version returns the oldest version that can hold s.
 func (s *Savepoint) version() int {
-	if len(s.Marks) > 0 || len(s.Appended) > 0 {
+	if len(s.Marks) > 0 || len(s.Appended) > 0 || slices.ContainsFunc(s.Damage, isLate) {
 		return marksSavepointVersion
 	}
 	if len(s.Damage) > 0 {
