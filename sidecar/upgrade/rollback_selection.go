@@ -166,12 +166,12 @@ func (r *Rollback) unaccepted(risks []Risk) (kinds []string) {
 }
 
 // IsNew reports whether Request has work to do. That is so if the rollback is only planned, or if
-// the pending request keeps some queries, but not as this plan does.
+// the pending request is for another binary, or keeps some queries, but not as this plan does.
 func (r *Rollback) IsNew() bool {
 	if r.Stage != Requested {
 		return r.Stage == Planned
 	}
-	return r.pending.Keep != nil && !reflect.DeepEqual(r.pending.Keep, r.keep)
+	return r.pending.For != r.To || r.pending.Keep != nil && !reflect.DeepEqual(r.pending.Keep, r.keep)
 }
 
 // CheckConsent fails unless all risks of a new request are accepted.

@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/sidecar/internal/instance/revision"
 	"github.com/weirstream/weir/sidecar/internal/state/ops"
+	"github.com/weirstream/weir/sidecar/internal/state/repair"
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
 	"github.com/weirstream/weir/topology"
 )
@@ -64,7 +65,7 @@ func (r *Rollback) chooseChange(ctx context.Context) error {
 	if r.last, err = j.lastCommitted(ctx); err != nil {
 		return err
 	}
-	fits := j.changesFrom(ctx, own)
+	fits := r.changesFromFile(ctx)
 	r.upgrade, err = j.findChange(ctx, wanted, fits)
 	switch {
 	case err != nil:
@@ -100,10 +101,11 @@ func (j *Job) noChange(savepoint string) error {
 		"corrects its results without one, and weir run --from-savepoint restores any savepoint", j.Settings.Job)}
 }
 
-// changesFrom selects the changes before which the job ran the pipeline in j.Settings, whose revision
-// is own. An earlier release gives it another revision, and may store another plan for the same queries.
-func (j *Job) changesFrom(ctx context.Context, own string) changeFilter {
-	revisions := append(revision.Earlier(&j.Settings), own)
+// changesFromFile selects the changes before which the job ran the given pipeline. An earlier release
+// gives it another revision, and may store another plan for the same queries.
+func (r *Rollback) changesFromFile(ctx context.Context) changeFilter {
+	j := r.job
+	revisions := append(revision.Earlier(&j.Settings), r.revision)
 	return func(savepoint, from string) bool {
 		if slices.Contains(revisions, from) {
 			return true
@@ -117,7 +119,10 @@ func (j *Job) changesFrom(ctx context.Context, own string) changeFilter {
 		}
 		g := topology.GraphFor(j.Settings.Graph, c.Blueprint())
 		unchanged, outputs := topology.UnchangedOutputs(g, c.Blueprint()), g.Outputs(nil)
-		return !slices.ContainsFunc(outputs, func(topic string) bool { return !unchanged[topic] }) &&
+		differs := func(topic string) bool {
+			return !unchanged[topic] || !repair.HadOptions(g, topic, c.saved.Savepoint, r.last)
+		}
+		return !slices.ContainsFunc(outputs, differs) &&
 			!slices.ContainsFunc(c.outputs, func(t checkpoint.Topic) bool { return !unchanged[t.Topic] })
 	}
 }
@@ -213,8 +218,18 @@ func (r *Rollback) needsOldBinary(ctx context.Context, c *candidate) bool {
 		return true
 	}
 	j := r.job
-	replaced, _ := j.findUpgrade(ctx, func(u *checkpoint.Upgrade) bool { return j.isOutdated(ctx, u.Savepoint) })
+	replaced, _ := j.findUpgrade(ctx, func(u *checkpoint.Upgrade) bool { return j.followsEarlierRelease(ctx, u) })
 	return replaced != nil && replaced.Savepoint == c.name
+}
+
+// followsEarlierRelease reports whether an earlier release ran the job before u. If the savepoint of u is
+// deleted, that is assumed when both the binary and the revision have changed.
+func (j *Job) followsEarlierRelease(ctx context.Context, u *checkpoint.Upgrade) bool {
+	c, err := j.readCandidate(ctx, u.Savepoint)
+	if errors.Is(err, checkpoint.ErrNotFound) {
+		return u.From.Revision == "" || u.From.Revision != u.To.Revision && u.From.Version != u.To.Version
+	}
+	return err == nil && stored.IsOutdated(c.State)
 }
 
 // address decides which instances are to restore the savepoint, and sets r.To. If a request cannot reach

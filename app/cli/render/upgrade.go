@@ -204,7 +204,8 @@ func ManualRollback(w io.Writer, r *upgrade.Rollback, job string) {
 		"",
 	}, "\n"))
 	if slices.ContainsFunc(r.Outputs, func(o upgrade.Output) bool { return o.Uncorrected != "" }) {
-		fmt.Fprintf(w, "4. Correct the upsert topics, with the old binary too:\n     weir rebuild %s\n", job)
+		fmt.Fprintf(w, "4. Correct the upsert topics, with the old binary too. Releases before 0.5.0 cannot do that.\n"+
+			"     weir rebuild %s\n", job)
 	}
 	// An instance that is killed can leave manifests that were never committed. The old binary
 	// reads them when it starts, and stops if it does not know their version. The user needs

@@ -151,3 +151,15 @@ func addInputs(inputs, added []checkpoint.FormerInput) []checkpoint.FormerInput 
 	}
 	return all
 }
+
+// HadOptions reports whether the query of a topic had the windows, watermarks and connector options of
+// g at the savepoint s, as far as that is recorded. last is the job's last checkpoint.
+func HadOptions(g *topology.Graph, topic string, s *checkpoint.Savepoint, last *checkpoint.Manifest) bool {
+	timing, options := s.Written.Topic(topic).Timing, s.Written.Query(topic).Options
+	// A stored savepoint has no history, but the job still has its options unless the query was edited since.
+	if q := last.Written.Query(topic); options == "" && q.Edited < s.Checkpoint {
+		options = q.Options
+	}
+	return (timing == "" || timing == short(topology.UseOf(g, topic).Timing)) &&
+		(options == "" || options == short(topology.QueryOptions(g, topic)))
+}
