@@ -48,7 +48,8 @@ func AppendUseOf(g *Graph, topic string) (use AppendUse) {
 		if upstream[o.Name] && !(use.ByLastRows && o == total) && dependsOnArrival(o) {
 			use.Unordered = o.Name
 		}
-		use.FromTables = use.FromTables || upstream[o.Name] && o.Unpacks
+		listsChanges := o.In.Table && !o.Out.Table && !o.Keyed
+		use.FromTables = use.FromTables || upstream[o.Name] && (o.Unpacks || listsChanges)
 		use.JoinsStreams = use.JoinsStreams || upstream[o.Name] && joinsStreams(o)
 	}
 	for i := range inner.Sources {

@@ -94,8 +94,8 @@ type keyPath struct {
 
 // keyPath follows the key of u upstream, through queries, lookups and UNNEST, to the relation that
 // distributes the records. What lies before a lookup or an UNNEST counts only if it is a table, or
-// an OVER that is partitioned by that key. Otherwise the path ends at the nearest lookup or UNNEST,
-// and is not partitioned.
+// an OVER or a TO_CHANGELOG that is partitioned by that key. Otherwise the path ends at the nearest
+// lookup or UNNEST, and is not partitioned.
 func (u *arrivalUse) keyPath() (path keyPath) {
 	r, parts := throughQueries(u.input, copiedBy(u.key))
 	first := r
@@ -107,7 +107,7 @@ func (u *arrivalUse) keyPath() (path keyPath) {
 	}
 
 	path.origin, path.partitioned, path.direct = r, isPartitionedBy(r, parts), r == first
-	if !path.direct && r.Table == nil && (r.Over == nil || !path.partitioned) {
+	if !path.direct && r.Table == nil && (r.Over == nil && !listsChanges(r) || !path.partitioned) {
 		return keyPath{origin: first}
 	}
 	return path
@@ -175,6 +175,8 @@ func isPartitionedBy(r *relation.Relation, parts []*expr.Expr) bool {
 		return containsAll(parts, r.Over.Key.Args...)
 	case r.HasTimers():
 		return hasCallKey(parts, r)
+	case listsChanges(r):
+		return hasRowKey(parts, r)
 	}
 	return false
 }

@@ -1,6 +1,7 @@
 package lower
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/weirstream/weir/sql/expr"
@@ -22,6 +23,19 @@ func (l *lowering) toChangelog(r *relation.Relation) stream {
 		}
 	}
 	return s
+}
+
+// listsChanges reports whether r is TO_CHANGELOG over a table.
+func listsChanges(r *relation.Relation) bool { return r.Call != nil && r.Call.ToChangelog != nil }
+
+// hasRowKey reports whether parts has the whole key of the table whose changes r lists. The changes of a
+// row leave one subtask in their order. That does not hold for a regular join, in which a row can pass from
+// one pair to another.
+func hasRowKey(parts []*expr.Expr, r *relation.Relation) bool {
+	table := r.Call.Inputs[0]
+	isMissing := func(c relation.Column) bool { return !containsAll(parts, c.Read) }
+	return len(table.Key) > 0 && table.KeyForm != relation.PairKey &&
+		table.Key.IsAmong(slices.DeleteFunc(slices.Clone(table.Columns), isMissing))
 }
 
 // changelogBound describes what limits the state of FROM_CHANGELOG.

@@ -45,11 +45,13 @@ func (l *lowering) readStepByStep() (list []*relation.Relation) {
 
 // readsByTime reports whether the rows that r has in the end depend on when, or in which order, the
 // rows of its inputs change. That holds for a step that measures time, for an aggregate such as
-// LAST_VALUE, for the step that picks the latest of several rows with one key in a sink, and for a
-// query that stores PROCTIME() with each row.
+// LAST_VALUE, for TO_CHANGELOG, for the step that picks the latest of several rows with one key in a
+// sink, and for a query that stores PROCTIME() with each row.
 func (l *lowering) readsByTime(r *relation.Relation) bool {
 	switch {
 	case needsTime(r), l.expiry.hasTTL(r), l.expiry.windows.Closes(r), r.Query != nil && arrivalUseOf(r) != nil:
+		return true
+	case listsChanges(r):
 		return true
 	case r.Rank != nil:
 		return r.Rank.LatestWins && !r.Rank.UniqueKey

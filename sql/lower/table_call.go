@@ -7,7 +7,7 @@ func (l *lowering) tableCall(r *relation.Relation) stream {
 	switch {
 	case r.Call.Delay != nil:
 		return l.delay(r)
-	case r.Call.ToChangelog != nil:
+	case listsChanges(r):
 		return l.toChangelog(r)
 	case r.Call.FromChangelog != nil:
 		return l.fromChangelog(r)

@@ -113,7 +113,7 @@ func needsTime(r *relation.Relation) bool {
 	switch {
 	case r.Recognize != nil, r.WindowRows != nil, r.ReadsWatermark():
 		return true
-	case r.Call != nil && r.Call.ToChangelog != nil:
+	case listsChanges(r):
 		return r.Call.ToChangelog.ShowsTime
 	case r.HasTimers():
 		return r.Timed || r.Call.Process != nil && r.Call.Process.Sorts

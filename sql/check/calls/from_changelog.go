@@ -22,7 +22,8 @@ func checkFromChangelog(c *call) *relation.Relation {
 	t, earlier := c.tables[0], len(c.Errors)
 	c.refuseOrder(t)
 	if a := c.args[onTime]; c.hasOnTime() {
-		c.Unsupported(a.Pos, "on_time in FROM_CHANGELOG", "remove it; the changes of a key apply in the order of their partition")
+		c.Unsupported(a.Pos, "on_time in FROM_CHANGELOG",
+			"remove it; the changes of a key apply in the order of their partition")
 	}
 	if !c.readsStreams() {
 		return nil
@@ -115,15 +116,22 @@ func (c *call) rowsOf(f *relation.FromChangelog, columns []relation.Column, keye
 	}
 
 	// Equal rows can exist several times, so they are counted, and then repeated.
+	earlier := len(c.Errors)
 	c.setKey(r, r.Columns)
-	if len(r.Key) < len(r.Columns) { // a column cannot be compared
-		return nil
-	}
-	for i := range r.Columns {
-		r.Columns[i].Read = r.Columns[i].FromKey
+	for i, column := range r.Columns {
+		switch {
+		case column.FromKey != nil:
+			r.Columns[i].Read = column.FromKey
+		case len(c.Errors) > earlier:
+			return nil
+		case !column.Read.Constant():
+			c.Errorf(r.Pos, "%s is of type %s, which cannot identify a row; CAST it in a view", column.Name, column.Read.Type)
+			return nil
+		}
 	}
 	f.Count = "copies$"
-	r.Columns = append(r.Columns, relation.Column{Name: f.Count, Read: expr.New(expr.Field, f.Count, types.Of(types.BigInt))})
+	count := expr.New(expr.Field, f.Count, types.Of(types.BigInt))
+	r.Columns = append(r.Columns, relation.Column{Name: f.Count, Read: count})
 	return joins.Repeat(c.Builder, r)
 }
 
@@ -137,7 +145,7 @@ func (c *call) setKey(r *relation.Relation, columns []relation.Column) {
 	key := c.Apply(r.Pos, "ROW", values...)
 	for n, value := range values {
 		i := slices.IndexFunc(columns, func(column relation.Column) bool { return column.Read.Text == value.Text })
-		if i < 0 { // Comparable has reported an error
+		if i < 0 { // Comparable has refused or converted the column
 			continue
 		}
 		part := expr.Weighing(expr.Stored(value, expr.Part, "KEY", expr.IntLiteral(n+1)), key.Weight)

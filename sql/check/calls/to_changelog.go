@@ -33,7 +33,8 @@ func checkToChangelog(c *call) *relation.Relation {
 
 	r := &relation.Relation{Name: c.name, Pos: c.def.Name.Pos, Query: &relation.Query{}}
 	code := c.Place(r.Pos, expr.StringLiteral(codes[relation.Insert]))
-	if t.rows.Updating {
+	updating := t.rows.Updating
+	if updating {
 		t.rows, code = c.changesOf(t.rows, codes)
 	} else if _, hasInserts := codes[relation.Insert]; !hasInserts {
 		r.Query.Where = c.Place(r.Pos, expr.New(expr.Literal, "FALSE", types.Of(types.Boolean)))
@@ -50,8 +51,11 @@ func checkToChangelog(c *call) *relation.Relation {
 			taken[column.Name] = true
 		}
 		stamp := rowTime(taken, time)
-		inputs = append(slices.Clip(inputs), stamp)
-		r.Columns = append(r.Columns, relation.Column{Name: stamp.Name, Value: c.Place(r.Pos, stamp.Read)})
+		// The timestamp of a stream's record is its event time only if some step needs that.
+		if updating {
+			inputs, time = append(slices.Clip(inputs), stamp), stamp.Read
+		}
+		r.Columns = append(r.Columns, relation.Column{Name: stamp.Name, Value: c.Place(r.Pos, time)})
 	}
 	c.Project(r, inputs)
 	return r
@@ -60,12 +64,28 @@ func checkToChangelog(c *call) *relation.Relation {
 // timeOfChanges returns the column of on_time, which must be the time at which its row has changed.
 func (c *call) timeOfChanges(t *table) *expr.Expr {
 	time := c.onTimeOf(t)
-	isTime := relation.TimingOf(time, t.rows.Columns).IsTime() && (t.rows.Versioned || !t.rows.Updating)
-	if !time.Has(expr.HasError) && !isTime {
+	if !time.Has(expr.HasError) && !isEventTime(t.rows, time) {
 		return c.Fail(time.Pos, "%s is not the event time of the changes; name the column of a WATERMARK, "+
 			"or remove on_time", time.Column)
 	}
 	return time
+}
+
+// isEventTime reports whether time reads the event time of a stream's records, or that of a table's new
+// rows. The columns of a table have no Timing, so it follows the column to the WATERMARK or the deduplication.
+func isEventTime(rows *relation.Relation, time *expr.Expr) bool {
+	i := slices.IndexFunc(rows.Columns, func(column relation.Column) bool { return expr.SameText(column.Read, time) })
+	switch {
+	case !rows.Updating:
+		return relation.TimingOf(time, rows.Columns).IsTime()
+	case !rows.Versioned || i < 0:
+		return false
+	case rows.Table != nil:
+		return expr.SameText(time, rows.Table.Time)
+	case rows.Rank != nil:
+		return isEventTime(rows.Rank.Input.Query.Input, rows.Columns[i].Value)
+	}
+	return rows.Query != nil && isEventTime(rows.Query.Input, rows.Columns[i].Value)
 }
 
 // changesOf returns the changes of a table as a stream, and the expression that reads their codes. An old

@@ -25,6 +25,7 @@ CREATE TABLE feed (event INT, op STRING, id INT, g INT, n INT, ts TIMESTAMP_LTZ(
   WATERMARK FOR ts AS ts - INTERVAL '1' SECOND) WITH ('connector' = 'kafka', 'format' = 'json', 'topic' = 'feed');
 CREATE TABLE audit (op STRING, id INT, n INT) WITH ('connector' = 'kafka', 'format' = 'json', 'topic' = 'audit');
 CREATE TABLE res (k INT PRIMARY KEY, n BIGINT) ` + upserts + `'res');
+CREATE TABLE labels (g INT PRIMARY KEY, a INT, b INT) ` + upserts + `'labels');
 CREATE TABLE other (id INT) WITH ('connector' = 'kafka', 'format' = 'json', 'topic' = 'other');
 CREATE VIEW plain AS SELECT op, id, g, n FROM feed;
 CREATE VIEW nameless AS SELECT op, g, n FROM feed;
@@ -152,18 +153,20 @@ func (j *changelogJob) changesByID() map[int]int {
 }
 
 func TestChangelogFunctionsGiveTheRowsOfAModel(t *testing.T) {
-	const upsertsOnly = "op_mapping => MAP['INSERT, UPDATE_AFTER', 'UPDATE_AFTER', 'DELETE', 'DELETE']"
-	byID, byG := (*changelogJob).nByID, (*changelogJob).sumByG
+	const upsertsOnly = "op_mapping => MAP['INSERT, UPDATE_AFTER', 'UPDATE_AFTER', 'DELETE', 'DELETE'], " +
+		"error_handling => 'SKIP'"
+	byID, byG, counted := (*changelogJob).nByID, (*changelogJob).sumByG, (*changelogJob).changesByID
 	for query, want := range map[string]func(*changelogJob) map[int]int{
-		"SELECT id, n FROM FROM_CHANGELOG(TABLE plain PARTITION BY id)":                                                byID,
-		"SELECT id, n FROM FROM_CHANGELOG(TABLE once PARTITION BY id)":                                                 byID,
-		"SELECT id, n FROM FROM_CHANGELOG(TABLE plain)":                                                                byID,
-		"SELECT g, SUM(n) FROM FROM_CHANGELOG(TABLE plain PARTITION BY id) GROUP BY g":                                 byG,
-		"SELECT g, SUM(n) FROM FROM_CHANGELOG(TABLE nameless) GROUP BY g":                                              byG,
-		"SELECT id, COUNT(*) FROM TO_CHANGELOG(TABLE rows_) GROUP BY id":                                               (*changelogJob).changesByID,
-		"SELECT g, n FROM FROM_CHANGELOG((SELECT * FROM TO_CHANGELOG(TABLE sums)))":                                    byG,
-		"SELECT g, n FROM FROM_CHANGELOG((SELECT * FROM TO_CHANGELOG(TABLE sums)) PARTITION BY g)":                     byG,
-		"SELECT id, n FROM FROM_CHANGELOG(TABLE plain PARTITION BY id, " + upsertsOnly + ", error_handling => 'SKIP')": byID,
+		"SELECT id, n FROM FROM_CHANGELOG(TABLE plain PARTITION BY id)":                            byID,
+		"SELECT id, n FROM FROM_CHANGELOG(TABLE once PARTITION BY id)":                             byID,
+		"SELECT id, n FROM FROM_CHANGELOG(TABLE plain)":                                            byID,
+		"SELECT g, SUM(n) FROM FROM_CHANGELOG(TABLE plain PARTITION BY id) GROUP BY g":             byG,
+		"SELECT id, n FROM FROM_CHANGELOG((SELECT *, NULL AS nothing FROM plain))":                 byID,
+		"SELECT g, SUM(n) FROM FROM_CHANGELOG(TABLE nameless) GROUP BY g":                          byG,
+		"SELECT id, COUNT(*) FROM TO_CHANGELOG(TABLE rows_) GROUP BY id":                           counted,
+		"SELECT g, n FROM FROM_CHANGELOG((SELECT * FROM TO_CHANGELOG(TABLE sums)))":                byG,
+		"SELECT g, n FROM FROM_CHANGELOG((SELECT * FROM TO_CHANGELOG(TABLE sums)) PARTITION BY g)": byG,
+		"SELECT id, n FROM FROM_CHANGELOG(TABLE plain PARTITION BY id, " + upsertsOnly + ")":       byID,
 	} {
 		for seed := range uint64(4) {
 			t.Run(fmt.Sprint(query, "/", seed), func(t *testing.T) {
@@ -200,6 +203,99 @@ func TestToChangelogHasEachChangeOfAKeyInOrder(t *testing.T) {
 		if !reflect.DeepEqual(got, j.changes) {
 			t.Errorf("seed %d:\n got %v\nwant %v", seed, got, j.changes)
 		}
+	}
+}
+
+// The old and the new row of an update have different values of g, so the lookup could part them.
+func TestALookupKeepsTheOrderOfChanges(t *testing.T) {
+	const script = keepsForever + changelogTables + `
+CREATE VIEW labeled AS SELECT op, id, n, a FROM TO_CHANGELOG(TABLE rows_) c
+  LEFT JOIN labels FOR SYSTEM_TIME AS OF PROCTIME() l ON l.g = c.g;
+INSERT INTO res SELECT id, n + COALESCE(a, 0) FROM FROM_CHANGELOG(TABLE labeled PARTITION BY id)`
+	for seed := range uint64(8) {
+		j := startChangelog(t, script, rand.New(rand.NewPCG(seed, 0)))
+		j.live(script, "TO_CHANGELOG(TABLE rows_)")
+		if got, want := j.result(), j.nByID(); !maps.Equal(got, want) {
+			t.Errorf("seed %d: got %v, want %v", seed, got, want)
+		}
+	}
+}
+
+// The edit recomputes the lookup from labels, and a new sum from rows_.
+func TestARecomputationIsNoChangeOfItsTable(t *testing.T) {
+	const script = keepsForever + changelogTables + `
+INSERT INTO audit SELECT op, id, n + COALESCE(l.%s, 0) FROM TO_CHANGELOG(TABLE rows_) c
+  LEFT JOIN labels FOR SYSTEM_TIME AS OF PROCTIME() l ON l.g = c.id;`
+	j := startChangelog(t, fmt.Sprintf(script, "a"), rand.New(rand.NewPCG(1, 0)))
+	j.changeSome(40)
+	j.edit(fmt.Sprintf(script, "b") + "INSERT INTO res SELECT * FROM sums")
+	j.changeSome(10)
+
+	if got, want := j.result(), j.sumByG(); !maps.Equal(got, want) {
+		t.Errorf("got the sums %v, want %v", got, want)
+	}
+	if got, want := len(j.Output("audit")), len(j.changes); got != want {
+		t.Errorf("got %d changes, want %d", got, want)
+	}
+}
+
+func TestMiniBatchesHideNoChange(t *testing.T) {
+	const script = keepsForever + "SET 'table.exec.mini-batch.enabled' = 'true';" + changelogTables + `
+CREATE VIEW counts AS SELECT id, COUNT(*) AS n FROM feed GROUP BY id;
+INSERT INTO res SELECT id, COUNT(*) FROM TO_CHANGELOG(TABLE counts) WHERE op <> 'UPDATE_BEFORE' GROUP BY id`
+	j := startChangelog(t, script, rand.New(rand.NewPCG(1, 0)))
+	j.changeSome(50)
+	if got, want := j.result(), j.changesByID(); !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestRowtimeIsTheEventTime(t *testing.T) {
+	const columns = "(id INT, ts TIMESTAMP(3), WATERMARK FOR ts AS ts"
+	const tables = keepsForever + changelogTables + `
+CREATE TABLE events ` + columns + `) WITH ('connector' = 'kafka', 'format' = 'json', 'topic' = 'rows');
+CREATE TABLE versions ` + columns + `, PRIMARY KEY (id) NOT ENFORCED) ` + upserts + `'rows');
+CREATE VIEW filtered AS SELECT ts, id FROM versions WHERE id > 0;
+CREATE VIEW latest AS SELECT * FROM events QUALIFY ROW_NUMBER() OVER (PARTITION BY id ORDER BY ts DESC) = 1;
+`
+	for _, table := range []string{"events", "versions", "filtered", "latest"} {
+		t.Run(table, func(t *testing.T) {
+			script := tables + "INSERT INTO res SELECT id, SUM(YEAR(rowtime)) FROM TO_CHANGELOG(input => TABLE " + table +
+				", on_time => DESCRIPTOR(ts)) GROUP BY id"
+			j := startChangelog(t, script, rand.New(rand.NewPCG(1, 0)))
+			j.write("rows", 1, record.Record{Key: []byte(`{"id":1}`), Value: []byte(`{"id":1,"ts":"2020-05-01 08:00:00"}`)})
+			if got := j.result(); got[1] != 2020 {
+				t.Errorf("got the years %v, want 2020", got)
+			}
+		})
+	}
+}
+
+func TestDelayedChangesLeadToTheSameRows(t *testing.T) {
+	const script = keepsForever + changelogTables + `
+CREATE TABLE dated (id INT PRIMARY KEY, n INT, ts TIMESTAMP_LTZ(3) METADATA FROM 'timestamp',
+  WATERMARK FOR ts AS ts - INTERVAL '3' MINUTE) ` + upserts + `'rows');
+CREATE VIEW changes AS SELECT op, id, n, rowtime AS changed, rowtime + INTERVAL '1' HOUR AS due
+  FROM TO_CHANGELOG(input => TABLE dated, on_time => DESCRIPTOR(ts));
+CREATE VIEW delayed AS SELECT op, id, n
+  FROM DELAY(input => TABLE changes PARTITION BY id, until => DESCRIPTOR(due), on_time => DESCRIPTOR(changed));
+INSERT INTO res SELECT id, n FROM FROM_CHANGELOG(TABLE delayed PARTITION BY id)`
+	for seed := range uint64(4) {
+		j := startChangelog(t, script, rand.New(rand.NewPCG(seed, 0)))
+		for range 4 {
+			j.changeSome(25)
+			j.crash()
+		}
+		if got, want := j.result(), j.nByID(); !maps.Equal(got, want) {
+			t.Errorf("seed %d: got %v, want %v", seed, got, want)
+		}
+	}
+}
+
+func TestAComparisonKnowsThatChangesComeFromATable(t *testing.T) {
+	g := load(t, "job.sql", changelogTables+"INSERT INTO audit SELECT op, id, n FROM TO_CHANGELOG(TABLE rows_)").Graph
+	if use := topology.AppendUseOf(g, "audit"); !use.FromTables {
+		t.Errorf("got %+v", use)
 	}
 }
 

@@ -124,6 +124,9 @@ func (p *Plan) routeThrough(stream string, i int) ([]backfill.Route, error) {
 	// backfill does not compute.
 	case st.Keyed || st.Role == dag.RoleKey || st.Role == dag.RoleSide:
 		return nil, nil
+	// A reader behind to_changelog would take the scanned rows for new changes.
+	case st.Role == dag.RoleVerb && endsTable(p.keyRules.Graph.Operator(st.Owner.Name)):
+		return nil, nil
 	// Downstream of this step, the records belong to its stream. The backfill lists its sinks and its
 	// changed steps by such names.
 	case st.Role == dag.RoleVerb:
@@ -137,3 +140,6 @@ func (p *Plan) routeThrough(stream string, i int) ([]backfill.Route, error) {
 	}
 	return []backfill.Route{{Step: i, Next: next, Repeats: !slices.Contains(p.Backfill.Changed, stream)}}, nil
 }
+
+// endsTable reports whether o, which may be nil, reads a table and gives its readers a stream.
+func endsTable(o *dag.OperatorNode) bool { return o != nil && o.In.Table && !o.Out.Table }
