@@ -28,7 +28,8 @@ var kindKeys = [...]string{"insert", "update_before", "update_after", "delete"}
 // and tells an insert from an update.
 func ChangelogVerb() verb.Verb {
 	codes := []verb.Property{{Name: "field", Required: true, Doc: "Name of the field that gets the code."}}
-	for kind, doc := range [...]string{"a new row", "the old row of an update", "the new row of an update", "a deleted row"} {
+	docs := [...]string{"a new row", "the old row of an update", "the new row of an update", "a deleted row"}
+	for kind, doc := range docs {
 		codes = append(codes, verb.Property{Name: kindKeys[kind], Doc: "Code for " + doc + ", as an expression."})
 	}
 	return verb.Verb{
