@@ -90,14 +90,13 @@ func holdsErrors(s *Subtask) bool {
 	return false
 }
 
-// holdsLastingError reports whether the oldest error that step i holds would stop the job, or write a
-// dead letter. No later row could undo either.
-func holdsLastingError(s *Subtask, i int) bool {
+// oldestPolicy returns on_error for the oldest error that step i holds, or Drop if it holds none.
+func oldestPolicy(s *Subtask, i int) topology.Policy {
 	if s.steps[i].failing.Len() == 0 {
-		return false
+		return topology.Drop
 	}
 	oldest := s.steps[i].failing.Oldest()
-	return s.opts.Plan.Steps[i].RejectionFor(oldest.Record.Source, oldest.Cause).Policy != topology.Drop
+	return s.opts.Plan.Steps[i].RejectionFor(oldest.Record.Source, oldest.Cause).Policy
 }
 
 // rejectOldest applies on_error to the oldest error that step i holds.
@@ -113,14 +112,18 @@ func rejectOldest(s *Subtask, i int) error {
 func passFailing(s *Subtask, c *chain, i int) error {
 	st := &s.steps[i]
 	// A row may fail only because a part of its change still waits upstream (split_changes.go). That
-	// must not count. The barrier becomes unsettled, so that the row's tombstone waits too. The
-	// outputs may then ask for a pause of the sources, which would keep that part from ever passing.
-	waits := c.waiting.meets(st.outputs) && holdsLastingError(s, i)
-	if isOver := st.patience.isOver(waits, s.opts.Now()); waits && !isOver {
+	// must not stop the job or write a dead letter, which no later row could undo.
+	policy := oldestPolicy(s, i)
+	waits := c.waiting.meets(st.outputs) && policy != topology.Drop
+	keeps := !st.patience.isOver(waits, s.opts.Now()) && waits
+	// A fatal error makes the barrier unsettled, so that the row's tombstone waits too. The outputs may
+	// then ask for a pause of the sources, which would keep that part from ever passing. Dead letters
+	// can come all the time, and would then starve the outputs.
+	if keeps && policy == topology.Fail {
 		c.unsettled, c.passing.needsInput = true, true
 	}
 
-	if c.unsettled && st.failing.Len() > 0 {
+	if (c.unsettled || keeps) && st.failing.Len() > 0 {
 		if err := refuseToStoreMerged(s, i); err != nil {
 			return err
 		}

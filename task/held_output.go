@@ -272,7 +272,8 @@ func (h *heldOutput) pass(s *Subtask, c *chain) (more bool, err error) {
 // weigh returns the verdict of the barrier that is passing c, except for the field writing.
 //
 // Only the end of unfinished work is certain to come. So after maxHold, an output no longer waits
-// for records in the state of a step, and holds no more than its memory takes.
+// for records in the state of a step or for an unknown raised time, and holds no more than its memory
+// takes.
 func (h *heldOutput) weigh(s *Subtask, c *chain) verdict {
 	now, waits := s.opts.Now(), c.waiting.has(h.index)
 	v := verdict{
@@ -280,6 +281,9 @@ func (h *heldOutput) weigh(s *Subtask, c *chain) verdict {
 		writeBy: now.Add(s.opts.SettleTimeout),
 	}
 	v.overdue = h.patience.isOver(v.incomplete, now)
+	if v.overdue {
+		v.raised = c.raised
+	}
 	v.holds = v.incomplete && !v.overdue || c.unsettled && !h.log.hasBlocks()
 	// A record that waits in state needs further input, which a pause would keep from it.
 	v.asksToSettle = c.unsettled && (!waits || v.overdue)
@@ -302,7 +306,7 @@ func (h *heldOutput) judge(s *Subtask, c *chain) error {
 	switch {
 	case !v.writing:
 		return h.finish(s, c)
-	case inDoubt && v.incomplete:
+	case v.incomplete && (inDoubt || c.raisedUnknown && h.planned.HoldsRows()):
 		h.count(s, notice.UnsettledWritten, h.log.len())
 	}
 	// The queue cannot take all tombstones of the blocks, so it could not match them with their rows.

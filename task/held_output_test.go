@@ -103,6 +103,24 @@ func TestASortedRowThatReturnsCancelsATombstoneOnDisk(t *testing.T) {
 	}
 }
 
+// Each barrier is unaligned, as it can be while a slow function works through a long queue.
+func TestSortedRowsWaitForAnAlignedBarrierForHalfAMinute(t *testing.T) {
+	r := newHeldRig(t, topology.Output{MergedByTime: true})
+	r.c.unsettled, r.c.raisedUnknown = true, true
+	r.send("a", []byte("1"))
+	r.send("a", []byte("2"))
+	r.barrier()
+	if len(r.written) > 0 {
+		t.Fatalf("the topic has %q at once", r.written)
+	}
+
+	r.now = r.now.Add(maxHold)
+	r.barrier()
+	if n := r.notices(notice.UnsettledWritten); !slices.Equal(r.written, []string{"a=1", "a=2"}) || n != 2 {
+		t.Errorf("the topic has %q, and the notice counts %d", r.written, n)
+	}
+}
+
 func TestTombstonesBeyondTheMemoryAreWrittenAfterHalfAMinute(t *testing.T) {
 	r := newHeldRig(t, topology.Output{})
 	r.c.unsettled = true

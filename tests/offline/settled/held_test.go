@@ -260,6 +260,28 @@ func TestAPartOfAChangeThatWaitsIsNoDeadLetter(t *testing.T) {
 	}
 }
 
+// The row of the account 4 fails for good, when the sink has already waited for half a minute. If each
+// such error made it wait again, a long backlog with bad rows would have no results.
+func TestADeadLetterThatWaitsDoesNotHoldTheSinkAgain(t *testing.T) {
+	j := startSplitTransfer(t, "INSERT INTO totals SELECT 1, SUM(legs * (2 / (4 - id))) FROM used",
+		"'topic' = 'transfers'", "'topic' = 'transfers'"+deadLetters)
+	j.Wait(30 * time.Second)
+	j.commit()
+	before := j.lastTotal()
+
+	j.send("transfers", 2, `"payee":4,"cents":0`)
+	j.commit()
+	if j.lastTotal() != before+1 || !j.HoldsErrors() {
+		t.Fatalf("the totals are %v, and the error waits: %t", j.totals(), j.HoldsErrors())
+	}
+
+	j.Wait(30 * time.Second)
+	j.commit()
+	if n := len(j.Output("dead")); n != 1 {
+		t.Errorf("got %d dead letters", n)
+	}
+}
+
 // A database asks for a pause of the input at an unsettled barrier. The credit could then never pass
 // in a backlog, and the error would stop the job.
 func TestAnErrorThatWaitsForAPartOfAChangeDoesNotPauseTheInput(t *testing.T) {

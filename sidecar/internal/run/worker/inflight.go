@@ -141,9 +141,10 @@ const briefAlignment = 50 * time.Millisecond
 // An output of net changes writes only at a settled checkpoint: one whose results reflect all input
 // before it. A barrier that is unaligned from the start is never settled, even without any load. Each
 // result would then wait for a second checkpoint, which pauses the sources in order to settle. A
-// plan with such an output therefore aligns its barriers for a moment first.
+// plan with such an output therefore aligns its barriers for a moment first. The same holds for a table
+// that merges its changes by time, because an unaligned barrier leaves each of its rows in doubt.
 func (dep *Deployment) alignment() task.Alignment {
-	waits := func(o topology.Output) bool { return o.AwaitsSettled() || o.Whole }
+	waits := func(o topology.Output) bool { return o.AwaitsSettled() || o.HoldsRows() || o.Whole }
 	if dep.deploy.Alignment.Unaligned && slices.ContainsFunc(dep.plan.Outputs, waits) {
 		return task.Alignment{Timeout: briefAlignment}
 	}

@@ -20,3 +20,15 @@ func TestAnInFlightFileKeepsInternalHeaders(t *testing.T) {
 		t.Errorf("the file %q has format %d, %v", file, h.Format, err)
 	}
 }
+
+// Otherwise each row would wait for a second checkpoint, with a pause of the sources.
+func TestBarriersAlignBrieflyForASortedTable(t *testing.T) {
+	unaligned := task.Alignment{Unaligned: true}
+	for merged, want := range map[bool]task.Alignment{false: unaligned, true: {Timeout: briefAlignment}} {
+		dep := &Deployment{plan: &topology.Plan{Outputs: []topology.Output{{MergedByTime: merged}}}}
+		dep.deploy.Alignment = unaligned
+		if got := dep.alignment(); got != want {
+			t.Errorf("MergedByTime is %t, and the alignment is %+v", merged, got)
+		}
+	}
+}
