@@ -57,9 +57,11 @@ func TestARebuildCountsADelayedVersion(t *testing.T) {
 	})
 }
 
+// The filter drops the last order, so no record waits in the join when the job stops.
 func TestAVersionThatWasMissedBeforeARestartIsDamage(t *testing.T) {
 	asUser(t, func(u *user) {
 		u.sumRates("compact")
+		u.edit("FROM orders o", "FROM (SELECT * FROM orders WHERE amount < 500) o")
 		u.rateAt(10, "ann", 1)
 		u.rateAt(200, "bob", 7)
 		u.keyedOrdersAt(20, 100, 500)
@@ -70,6 +72,24 @@ func TestAVersionThatWasMissedBeforeARestartIsDamage(t *testing.T) {
 		u.rateAt(50, "ann", 10)
 		u.rateAt(400, "bob", 8)
 		u.awaitDamage(missedVersions)
+	})
+}
+
+// The order of 500 waits in the join when the job stops.
+func TestAVersionAfterAllLookupsBeforeARestartIsNoDamage(t *testing.T) {
+	asUser(t, func(u *user) {
+		u.sumRates("compact")
+		u.rateAt(10, "ann", 1)
+		u.rateAt(200, "bob", 7)
+		u.keyedOrdersAt(20, 500, 900)
+		u.job = u.start(runJob)
+		u.awaitRows("totals", map[string]int{"ann": 1})
+
+		u.restart()
+		u.rateAt(50, "ann", 10)
+		u.rateAt(600, "bob", 8)
+		u.awaitRows("totals", map[string]int{"ann": 1 + 10})
+		u.awaitLastingHealth()
 	})
 }
 

@@ -92,8 +92,12 @@ func (c *Call) Ended() (greatest int64, ended bool) {
 	return w.Greatest, c.op.opts.Ordered && w.Time == record.EndOfTime
 }
 
-// HasPast reports whether an Ordered operator has had records before this attempt.
-func (c *Call) HasPast() bool { return c.op.hasPast }
+// NoteLookup notes that a join has looked up the version of the time t. Each checkpoint stores the
+// greatest such time.
+func (c *Call) NoteLookup(t int64) { c.op.lookedUp = max(c.op.lookedUp, t) }
+
+// LookedUp returns the greatest time that NoteLookup has got in this or an earlier attempt, or 0.
+func (c *Call) LookedUp() int64 { return c.op.lookedUp }
 
 // Pass emits the record of the call with another value, and with its own due time.
 func (c *Call) Pass(value []byte) { c.emit(c.cause, value, c.cause.Timestamp, c.cause.Due()) }

@@ -137,8 +137,8 @@ type Operator struct {
 	passed int64
 	// raised is the greatest due time that floor may have given a record, or 0.
 	raised int64
-	// hasPast is true if the queue had taken records before this attempt.
-	hasPast bool
+	// lookedUp is the result of Call.LookedUp.
+	lookedUp int64
 	// lastDue is a time after which no buffered record is due.
 	lastDue int64
 	// out holds the results of the current batch, and outBytes is their size.
@@ -175,7 +175,6 @@ func New(ctx *verb.Context, opts Options, h Handler) (*Operator, error) {
 	o.lastDue = record.NoTime
 	if err == nil && o.queue.Sequenced() {
 		o.lastDue = record.EndOfTime // the times of restored records are unknown
-		o.hasPast = true
 	}
 	// ctx.Immediate asks for records on arrival, so it turns Ordered into Arrival. An operator that
 	// is not Ordered also needs Arrival if its queue may have records (Sequenced), as from before
@@ -200,7 +199,7 @@ func New(ctx *verb.Context, opts Options, h Handler) (*Operator, error) {
 	if err == nil {
 		o.restoreSkew()
 		restored := o.queue.Latest()
-		o.slowest, o.lags = restored.Slowest, restored.Lags
+		o.slowest, o.lags, o.lookedUp = restored.Slowest, restored.Lags, restored.LookedUp
 		o.restoreRaised()
 	}
 	return o, err
@@ -377,6 +376,9 @@ func (o *Operator) Barrier(_ record.CheckpointID, b *record.Batch) (more bool, e
 		// Clocks that the watermark and the queue have passed need not be stored any longer. Ready is
 		// false while the queue still sorts in its items after a change of the key groups.
 		o.queue.DropClocks(min(o.watermark.Time, o.queue.Next()))
+	}
+	if o.lookedUp > 0 {
+		o.storeClock(queue.Clock{LookedUp: o.lookedUp})
 	}
 	o.storeSlowest()
 	o.storeLags()

@@ -24,6 +24,8 @@ type Clock struct {
 	Slowest Times
 	// Lags has two generations of the records that have renewed groups; see keyed/lags.go.
 	Lags [2]Lag
+	// LookedUp is the greatest time for which a join has looked up a version; see keyed.Call.NoteLookup.
+	LookedUp int64
 }
 
 // Lag summarizes some records. The zero value stands for none.
@@ -67,6 +69,7 @@ func (c Clock) later(other Clock) Clock {
 	return Clock{
 		Estimate: max(c.Estimate, other.Estimate), Renewed: max(c.Renewed, other.Renewed), Skew: max(c.Skew, other.Skew),
 		Slowest: c.Slowest.slower(other.Slowest), Lags: [2]Lag{c.Lags[0].Max(other.Lags[0]), c.Lags[1].Max(other.Lags[1])},
+		LookedUp: max(c.LookedUp, other.LookedUp),
 	}
 }
 
@@ -146,7 +149,7 @@ func (q *Queue) SetLags(owns func(record.KeyGroup) bool, lags [2]Lag) {
 // then need not be stored any longer. The next Flush stores the change.
 func (q *Queue) DropClocks(before int64) {
 	for group, clock := range q.clocks {
-		rest := Clock{Skew: clock.Skew, Slowest: clock.Slowest, Lags: clock.Lags}
+		rest := Clock{Skew: clock.Skew, Slowest: clock.Slowest, Lags: clock.Lags, LookedUp: clock.LookedUp}
 		if clock != rest && max(clock.Estimate, clock.Renewed) < before {
 			q.clocks[group] = rest
 			q.dirty[record.KeyGroup(group)] = true

@@ -72,10 +72,10 @@ const (
 	summaryKey = 's'
 )
 
-// summary describes the stored part of one key group. It is stored as uvarints in up to five
+// summary describes the stored part of one key group. It is stored as uvarints in up to six
 // groups: inbox, bytes and sequence; Clock.Estimate and Clock.Renewed; Clock.Skew; the four numbers
-// of Clock.Slowest; and the four of Clock.Lags. clock.go explains the Clock. A key group with neither
-// items nor a clock has no summary.
+// of Clock.Slowest; the four of Clock.Lags; and Clock.LookedUp. clock.go explains the Clock. A key group
+// with neither items nor a clock has no summary.
 type summary struct {
 	// inbox is the number of leaves in the inbox, and bytes is the size of all stored items.
 	inbox, bytes uint64
@@ -92,35 +92,39 @@ func (s summary) encode() []byte {
 		return b
 	}
 	b = binary.AppendUvarint(binary.AppendUvarint(b, uint64(s.clock.Estimate)), uint64(s.clock.Renewed))
-	slowest, hasLags := s.clock.Slowest, s.clock.Lags != [2]Lag{}
-	if s.clock.Skew != 0 || slowest != (Times{}) || hasLags {
+	slowest, needsLags := s.clock.Slowest, s.clock.Lags != [2]Lag{} || s.clock.LookedUp != 0
+	if s.clock.Skew != 0 || slowest != (Times{}) || needsLags {
 		b = binary.AppendUvarint(b, uint64(s.clock.Skew))
 	}
-	if slowest == (Times{}) && !hasLags {
+	if slowest == (Times{}) && !needsLags {
 		return b
 	}
 	for _, n := range [...]int64{slowest.Event, slowest.Written, int64(slowest.At.Source), int64(slowest.At.Partition)} {
 		b = binary.AppendUvarint(b, uint64(n))
 	}
-	if !hasLags {
+	if !needsLags {
 		return b
 	}
 	for _, lag := range s.clock.Lags {
 		b = binary.AppendUvarint(binary.AppendUvarint(b, uint64(lag.Millis)), uint64(lag.Until))
+	}
+	if s.clock.LookedUp != 0 {
+		b = binary.AppendUvarint(b, uint64(s.clock.LookedUp))
 	}
 	return b
 }
 
 // decodeSummary reads what summary.encode has written.
 func decodeSummary(stored []byte) (s summary, err error) {
-	var estimate, renewed, skew, event, written, source, partition uint64
+	var estimate, renewed, skew, event, written, source, partition, lookedUp uint64
 	var lags [4]uint64
 	for _, field := range []*uint64{
 		&s.inbox, &s.bytes, &s.sequence, &estimate, &renewed, &skew, &event, &written, &source, &partition,
-		&lags[0], &lags[1], &lags[2], &lags[3],
+		&lags[0], &lags[1], &lags[2], &lags[3], &lookedUp,
 	} {
 		// A stored summary may end before any of these groups of fields, which then stay zero.
-		if (field == &estimate || field == &skew || field == &event || field == &lags[0]) && len(stored) == 0 {
+		beginsGroup := field == &estimate || field == &skew || field == &event || field == &lags[0] || field == &lookedUp
+		if beginsGroup && len(stored) == 0 {
 			break
 		}
 
@@ -132,7 +136,7 @@ func decodeSummary(stored []byte) (s summary, err error) {
 		stored = stored[n:]
 	}
 
-	s.clock = Clock{Estimate: int64(estimate), Renewed: int64(renewed), Skew: int64(skew)}
+	s.clock = Clock{Estimate: int64(estimate), Renewed: int64(renewed), Skew: int64(skew), LookedUp: int64(lookedUp)}
 	s.clock.Slowest = Times{Event: int64(event), Written: int64(written)}
 	s.clock.Slowest.At.Source, s.clock.Slowest.At.Partition = int32(source), int32(partition)
 	s.clock.Lags = [2]Lag{{int64(lags[0]), int64(lags[1])}, {int64(lags[2]), int64(lags[3])}}

@@ -18,27 +18,28 @@ import (
 const maxLookedUpKeys = 1 << 15
 
 // lookedUp has those times by the hash of the key, for the most recent keys of one attempt. They are
-// only in memory, because storing them would add a write to each lookup.
+// only in memory, because storing them would add a write to each lookup. A checkpoint has their maximum.
 type lookedUp struct {
 	newer, older map[uint64]int64
 	// forgotten is a time that no other lookup was after, or record.NoTime if there was none.
 	forgotten int64
 }
 
-// begin must be called before each use. An earlier attempt has made its lookups before the first call.
+// begin must be called before each use. At its first call, all lookups are those of earlier attempts.
 func (l *lookedUp) begin(c *keyed.Call) {
 	if l.newer != nil {
 		return
 	}
 	l.newer, l.older, l.forgotten = map[uint64]int64{}, map[uint64]int64{}, record.NoTime
-	if c.HasPast() {
-		l.forgotten = c.Time
+	if last := c.LookedUp(); last > 0 {
+		l.forgotten = last
 	}
 }
 
 // note remembers a lookup of the call's key for the time t.
 func (l *lookedUp) note(c *keyed.Call, t int64) {
 	l.begin(c)
+	c.NoteLookup(t)
 	l.add(xxhash.Sum64(c.Key), t)
 }
 
