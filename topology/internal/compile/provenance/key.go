@@ -65,6 +65,14 @@ type Lineage struct {
 	byArguments bool
 	// known caches the results of Lineage.derive.
 	known map[read]Identity
+	// copied has, by the digest of a map's column, the SQL field that the column only copies.
+	copied map[string]sqlField
+}
+
+// sqlField is a field that is read as a SQL type.
+type sqlField struct {
+	sqlType string
+	id      Identity
 }
 
 // part is what an expression reads of a record. With the op Field, it is a field. With Attribute,
@@ -89,7 +97,7 @@ type read struct{ stream, part string }
 // NewLineage returns the lineage of b. ignored has, by operator, the input columns that affect
 // nothing. They are left out of the identity of the whole input.
 func NewLineage(b *blueprint.Blueprint, ignored map[string][]string) *Lineage {
-	return &Lineage{plan: b, ignored: ignored, known: map[read]Identity{}}
+	return &Lineage{plan: b, ignored: ignored, known: map[read]Identity{}, copied: map[string]sqlField{}}
 }
 
 // ByArguments returns a lineage in which each result of an added verb depends on all its arguments.
@@ -207,7 +215,11 @@ func (l *Lineage) tree(t steps.Tree, below []string, in scope) Identity {
 	case t.Op == steps.Access:
 		belowArgs = below
 	case t.Op == steps.Field, t.Op == steps.Variable:
-		parts = append(parts, in(part{op: steps.Field, name: t.Name}))
+		field := in(part{op: steps.Field, name: t.Name})
+		if original := l.originalOf(field, t.Type); original != nil {
+			return original
+		}
+		parts = append(parts, field)
 	case t.Op == steps.NamedKey, t.Op == steps.Attribute && t.Name == dag.RecordKey:
 		parts = append(parts, in(recordKey))
 	case t.Op == steps.Attribute && t.Name == dag.WholeValue:
@@ -220,6 +232,16 @@ func (l *Lineage) tree(t steps.Tree, below []string, in scope) Identity {
 		parts = append(parts, l.tree(arg, belowArgs, in))
 	}
 	return derived(fmt.Sprintf("%s %q %s", t.Op, t.Name, t.Type), parts...)
+}
+
+// originalOf returns the identity of the SQL field that a column copies, if the column is read in
+// the type of that field. A view thus does not change the keys that it only passes on. The result
+// is nil for any other column.
+func (l *Lineage) originalOf(column Identity, as string) Identity {
+	if len(column) != 1 || l.copied[column[0]].sqlType != as {
+		return nil
+	}
+	return l.copied[column[0]].id
 }
 
 // read returns the identity of one part of the records in a union of streams, and caches it for

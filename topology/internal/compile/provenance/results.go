@@ -70,7 +70,7 @@ func (l *Lineage) field(o *blueprint.OperatorBlueprint, p part) Identity {
 	// The declared columns are ignored, so the field depends on everything; see below the switch.
 	case !l.followsOrigins(s):
 	case i >= 0 && columns[i].Tree.Known():
-		return l.origin(o, columns[i].Tree)
+		return l.column(o, p.name, columns[i].Tree)
 	case i < 0 && columns != nil: // no column has the name, so it may read the key
 		return derived("implicit "+p.name, l.resultKey(o))
 	// The verb computes its value as a whole, so each field depends on that computation. Only a plain
@@ -79,6 +79,16 @@ func (l *Lineage) field(o *blueprint.OperatorBlueprint, p part) Identity {
 		return derived("field "+p.name, l.wholeResult(o))
 	}
 	return derived("field "+p.name, l.wholeResult(o), l.resultKey(o))
+}
+
+// column returns the identity of a column with a known origin, and notes for originalOf if a map
+// only copies a SQL field into it.
+func (l *Lineage) column(o *blueprint.OperatorBlueprint, name string, origin steps.Tree) Identity {
+	id, t := l.origin(o, origin), o.Step.Column(name).Tree
+	if o.Step.Kind == steps.Map && t.Op == steps.Field && t.Type != "" && len(id) == 1 {
+		l.copied[id[0]] = sqlField{t.Type, l.origin(o, t)}
+	}
+	return id
 }
 
 // columnsOf returns the columns of the rows that s makes.
