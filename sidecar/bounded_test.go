@@ -320,3 +320,29 @@ func TestABoundedRunWaitsForRetriesButNotForPeriodicTimers(t *testing.T) {
 		}
 	})
 }
+
+func TestABoundedRunWaitsForDelayedRecords(t *testing.T) {
+	virtual.Test(t, func(t *testing.T) {
+		const pipeline = `
+sources: {src: {topic: %s, format: json}}
+operators: {held: {from: src, key: key, delay: {until: at}}}
+sinks: {copies: {from: held, topic: %s}}
+`
+		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory)
+		b.settings.Graph, b.settings.Until = b.graphOf(pipeline, b.in, b.copies), "end"
+		due := time.Now().Add(time.Minute).Truncate(time.Millisecond)
+		delayed, undelayed := fmt.Sprintf(`{"at":%d}`, due.UnixMilli()), `{"at":null}`
+		b.e.Produce(b.in, keyedText(0, "a", delayed), keyedText(0, "b", undelayed))
+		b.start()
+		b.awaitRows(b.copies, 1)
+		b.crash()
+		b.wantCopies(undelayed)
+
+		b.settings.Subtasks = 3
+		b.finishes()
+		b.wantCopies(delayed, undelayed)
+		if early := time.Until(due); early > 0 {
+			t.Errorf("the run has ended %v before the time of the last record", early)
+		}
+	})
+}

@@ -204,7 +204,7 @@ func buildStep(s *Subtask, i int, st topology.Step) (err error) {
 			return s.steps[i].state.Table(name)
 		},
 		Owns:       func(g record.KeyGroup) bool { return int(s.opts.Plan.Owners[g]) == s.opts.Index },
-		Now:        s.operatorNow,
+		Now:        func() time.Time { return s.operatorNow(&s.steps[i]) },
 		Sources:    sources,
 		Fronts:     true, // each watermark comes with a record.Front, so operators may sort a backlog
 		Aligned:    s.opts.Alignment.never(),
@@ -245,6 +245,8 @@ func buildStep(s *Subtask, i int, st topology.Step) (err error) {
 		s.gate.steps[i], _ = s.steps[i].operator.(topology.Gated)
 	}
 	s.steps[i].parted, _ = s.steps[i].operator.(topology.Parted)
+	_, holds := s.steps[i].operator.(recordHolder)
+	s.steps[i].holdsRecords = holds && s.opts.Finite
 	if st.Timed {
 		s.steps[i].timed, _ = s.steps[i].operator.(verb.Timed)
 	}

@@ -12,12 +12,34 @@ import (
 // input from ending. Any goroutine may call it, repeatedly.
 func (s *Subtask) Seal() { s.commands.sealed.CompareAndSwap(nil, new(s.opts.Now())) }
 
-// operatorNow is the wall clock of the operators. It stays at the time of Seal.
-func (s *Subtask) operatorNow() time.Time {
-	if at := s.commands.sealed.Load(); at != nil {
+// recordHolder is an operator whose alarms only release the records that it has received. Those are
+// finite in number, and would be lost if the job ended first. So a job with Options.Finite waits for
+// them, and Seal does not stop the clock of that operator.
+type recordHolder interface{ AlarmsHoldRecords() }
+
+// operatorNow is the wall clock of a step. It stays at the time of Seal.
+func (s *Subtask) operatorNow(st *step) time.Time {
+	if at := s.commands.sealed.Load(); at != nil && !st.holdsRecords {
 		return *at
 	}
 	return s.opts.Now()
+}
+
+// noteAlarm takes the next alarm of a step that has just advanced, which may be zero. It returns the
+// time at which the subtask must wake for that alarm, or zero.
+func noteAlarm(s *Subtask, st *step, alarm time.Time) time.Time {
+	if !st.holdsRecords && s.commands.sealed.Load() != nil {
+		return time.Time{} // Seal has stopped the operator's clock, so no alarm can become due
+	}
+	if st.holdsRecords && st.settled && !alarm.IsZero() {
+		st.settled = false
+		if s.opts.Logger != nil && !st.waitLogged {
+			s.opts.Logger.Info("the bounded run has read its input, and ends once all delayed records have left",
+				"operator", st.name, "next", alarm.UTC())
+		}
+		st.waitLogged = true
+	}
+	return alarm
 }
 
 // settled reports whether c has no work left. The subtask asks when a barrier has passed the steps

@@ -22,6 +22,9 @@ type step struct {
 	// is true for all timed steps. The code in watermark.go that sets it explains what counts as the
 	// end.
 	settled bool
+	// holdsRecords is true for a recordHolder in a job with Options.Finite. waitLogged is true once the
+	// log has said that the job waits for it.
+	holdsRecords, waitLogged bool
 	// advanced is true if a timed operator has had no record since its last call of Advance. If it
 	// is false, a barrier first has Advance called, because a record may have become due (settle.go).
 	// awaitsTTL and awaitsLoad are true if that call has left records that wait for a TTL or a loading

@@ -416,9 +416,7 @@ func fire(s *Subtask, i int, w record.Watermark) (p verb.Progress, err error) {
 	st.firedBytes = payloadBytes(st.owed.Records)
 	st.awaitsTTL, st.awaitsLoad = p.WaitingForTTL > 0, w.Loading && p.Buffered > 0
 	st.awaitsTable, st.raised, st.firstDue = p.WaitsForTable, p.Raised, p.FirstDue
-	if s.commands.sealed.Load() != nil {
-		p.Alarm = time.Time{} // Seal has stopped the operator's clock, so no alarm can become due
-	}
+	p.Alarm = noteAlarm(s, st, p.Alarm)
 	if p.Fired > 0 || len(st.owed.Records) > 0 {
 		s.activity.read(s.seen) // the results and the changed state need a checkpoint
 		err = s.emit(i, &st.owed)
