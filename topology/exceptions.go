@@ -20,8 +20,8 @@ import (
 // of the input partitions.
 type Exception struct {
 	// Kind is idleness, wall_clock_guard, table_without_time, input_without_time, latest_join, now,
-	// processing_time_ttl, emit_on_checkpoint, arrival_order, lookup or function. An added verb may
-	// declare another.
+	// processing_time_ttl, wall_clock_timers, emit_on_checkpoint, arrival_order, lookup or function. An
+	// added verb may declare another.
 	Kind string `json:"kind"`
 	// Path locates the cause in the pipeline file, such as sources.orders.time.idle.
 	Path string `json:"path"`

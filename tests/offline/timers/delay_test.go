@@ -120,10 +120,12 @@ func TestAnUpsertKeepsTheRowThatLeavesLast(t *testing.T) {
 }
 
 func TestEditsThatWouldSpoilWaitingRowsAreRefused(t *testing.T) {
+	const otherKey = "(SELECT n AS who, seq, n, due FROM clicks)"
 	for edited, want := range map[string]string{
+		clicks + strings.Replace(delayed, "TABLE clicks", otherKey, 1):             "key",
 		withNote + strings.Replace(delayed, "seq, n", "seq, CHAR_LENGTH(note)", 1): "note",
-		clicks + delayedInEventTime:                                        "wall clock",
-		clicks + "INSERT INTO results SELECT who, seq, n, due FROM clicks": "DELAY",
+		clicks + delayedInEventTime:                                                "wall clock",
+		clicks + "INSERT INTO results SELECT who, seq, n, due FROM clicks":         "DELAY",
 	} {
 		j := started(t, clicks+delayed)
 		j.send(click{TS: origin, Due: origin.Add(time.Hour)})
@@ -132,4 +134,23 @@ func TestEditsThatWouldSpoilWaitingRowsAreRefused(t *testing.T) {
 			t.Errorf("the error is %v, want one with %q, for\n%s", err, want, edited)
 		}
 	}
+}
+
+func TestALateRowHasTheTimeAtWhichItLeaves(t *testing.T) {
+	j := started(t, clicks+delayedInEventTime)
+	j.send(click{Seq: 1, TS: origin, Due: origin})
+	j.send(click{Seq: 2, TS: origin.Add(-time.Hour), Due: origin.Add(-time.Minute)})
+	j.finish()
+	j.expect([]result{{A: 2, At: sqlTime(origin.Add(-time.Second))}, {A: 1, At: sqlTime(origin)}})
+}
+
+func TestWaitingRowsOutlastAFilterBeforeDelay(t *testing.T) {
+	j, due := started(t, clicks+delayed), origin.Add(time.Hour)
+	j.send(click{Seq: 1, TS: origin, Due: due})
+	j.commit()
+	must(t, j.restart(clicks+strings.Replace(delayed, "TABLE clicks", "(SELECT * FROM clicks WHERE n > 0)", 1)))
+	j.send(click{Seq: 2, TS: origin, Due: due})
+	j.send(click{Seq: 3, N: 1, TS: origin, Due: due})
+	j.elapse(time.Hour)
+	j.expect([]result{{A: 1, At: sqlTime(due)}, {A: 3, B: 1, At: sqlTime(due)}})
 }

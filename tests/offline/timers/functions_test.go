@@ -347,3 +347,56 @@ func TestEditsThatTheStateOfAFunctionDoesNotFitAreRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestTheStateOfAFunctionOutlastsAFilterBeforeIt(t *testing.T) {
+	script := clicks + fmt.Sprintf(counting, "'on_error' = 'fail'")
+	filtered := strings.Replace(script, "TABLE clicks PARTITION", "(SELECT who, n FROM clicks WHERE n > 7) PARTITION", 1)
+	j := started(t, script, counter)
+	for _, edited := range []string{filtered, script, filtered} {
+		j.send(click{N: 8, TS: origin, Due: origin})
+		j.commit()
+		must(t, j.restart(edited))
+	}
+	j.expect([]result{{A: 1, B: 9}, {A: 2, B: 9}, {A: 3, B: 9}})
+}
+
+func TestANestedNameInAnotherCaseFailsItsEvent(t *testing.T) {
+	type row struct{ R string }
+	parrot := weir.WithFunc("parrot", func(c *weir.Context[int, json.RawMessage], e weir.Event[row]) error {
+		c.Emit(json.RawMessage(e.Value.R))
+		return nil
+	})
+	for answer, fits := range map[string]bool{
+		`{"one":{"a":1,"z":2},"list":[null,{"a":1}],"named":{"A":{"a":1}}}`: true,
+
+		`{"one":{"A":1}}`: false, `{"list":[{"a":1},{"A":1}]}`: false, `{"named":{"k":{"A":1}}}`: false,
+	} {
+		j := started(t, `SET 'pipeline.name' = 'parrot'; CREATE FUNCTION parrot(input TABLE)
+			  RETURNS TABLE (one ROW<a INT>, list ARRAY<ROW<a INT>>, named MAP<STRING, ROW<a INT>>) LANGUAGE GO;
+			CREATE TABLE t (r STRING) WITH (`+onKafka+`'t');
+			CREATE TABLE o WITH (`+onKafka+`'o') AS SELECT * FROM parrot(TABLE t);`, parrot)
+		j.appendRecord("t", "", fmt.Sprintf(`{"r":%q}`, answer))
+		err := j.Commit(t.Context())
+		if fits != (err == nil) || !fits && !strings.Contains(err.Error(), "has the field A, expected the spelling a") {
+			t.Errorf("%s: the error is %v", answer, err)
+		}
+	}
+}
+
+func TestABacklogDoesNotExpireTheStateBeforeItsTimer(t *testing.T) {
+	withTTL := strings.Replace(clicks, "'table.exec.state.ttl' = '0'", "'table.exec.state.ttl' = '1 h'", 1)
+	inEachLanguage(t, func(j *job, declaration string) {
+		j.start(withTTL + declaration +
+			"INSERT INTO results SELECT who, a, b, NULL FROM visits(TABLE clicks PARTITION BY who);")
+		for day := range 3 {
+			for who := range partitions {
+				written := origin.AddDate(0, 0, day-3)
+				c := click{Who: who, Seq: len(j.input) + 1, TS: written, Due: origin}
+				j.sendAt(c, written)
+			}
+			j.commit()
+		}
+		j.elapse(time.Second)
+		j.expect(visitsOf(j.input, func(click) time.Time { return origin }, false))
+	})
+}

@@ -143,11 +143,14 @@ func (j *job) feed(count int, due func(click) time.Time) {
 	}
 }
 
-func (j *job) send(c click) {
+func (j *job) send(c click) { j.sendAt(c, j.Now()) }
+
+// sendAt appends a click with the given Kafka timestamp.
+func (j *job) sendAt(c click, written time.Time) {
 	j.input = append(j.input, c)
 	value := fmt.Appendf(nil, `{"who":%d,"seq":%d,"n":%d,"ts":%q,"due":%q,"note":"x"}`,
 		c.Who, c.Seq, c.N, sqlTime(c.TS), sqlTime(c.Due))
-	r := record.Record{Partition: int32(c.Who % partitions), Value: value, Timestamp: j.Now().UnixMilli()}
+	r := record.Record{Partition: int32(c.Who % partitions), Value: value, Timestamp: written.UnixMilli()}
 	_, err := j.Append("clicks", r)
 	must(j.t, err)
 }

@@ -16,6 +16,10 @@ import (
 // Store holds the state and the timers of one operator in one subtask. It works on one key at a
 // time: Load reads the key, other methods change it in memory, and Save writes it.
 type Store struct {
+	// TTLFollowsTimers is for timers on the wall clock and a TTL in Kafka timestamps. The TTL of a key
+	// with timers then starts no earlier than the wall-clock time of its record's event.
+	TTLFollowsTimers bool
+
 	spec   *State
 	ctx    *verb.Context
 	table  verb.Table

@@ -79,6 +79,9 @@ func (s *Store) renew(e *invoke.Event) error {
 	// the Kafka timestamp that a timer lacks.
 	case !ok:
 		now = s.now
+	// In a backlog, the Kafka timestamps would pass the TTL before a much shorter timer has fired.
+	case s.TTLFollowsTimers && len(s.entry.timers) > 0:
+		now = max(now, s.now)
 	}
 	// The key already has its queue item, which will find the later use when it fires. Renew keeps
 	// the key from expiring early if this record is far behind the estimated watermark.

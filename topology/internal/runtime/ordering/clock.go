@@ -4,6 +4,10 @@ import "github.com/weirstream/weir/topology/verb"
 
 const clockKey, wallClock = "clock", "wall"
 
+// WallClockTimers is the verb.Nondeterminism.Kind of an operator whose timers go by the wall clock.
+// Unlike with now(), a replay can have other records, and not only other values in them.
+const WallClockTimers = "wall_clock_timers"
+
 // ClockProperty describes the key of a verb's section that chooses the clock of its timers.
 func ClockProperty() verb.Property {
 	return verb.Property{

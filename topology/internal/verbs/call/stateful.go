@@ -41,7 +41,7 @@ type stateful struct {
 // inside it passes on no further records or timers.
 func newStateful(ctx *verb.Context, s *settings, f *Function) (_ verb.Async, err error) {
 	o, options := new(stateful), f.Prepare(ctx)
-	if o.store, err = managed.Open(ctx, f.State); err != nil {
+	if o.store, err = f.OpenStore(ctx); err != nil {
 		return nil, err
 	}
 	if o.held, err = retry.Open(ctx, s.retry); err != nil {

@@ -77,6 +77,13 @@ func CompileFunction(c *verb.Compiler, described string) *Function {
 	}
 	f.Outputs.Rows = rowType(c, section.Get("returns"))
 	f.Compiled.KeyMeans, f.Compiled.IgnoresEventTime, f.Compiled.Traits.FunctionErrors = "", onWallClock, true
+	if !c.In.Timed {
+		f.Compiled.Traits.Nondeterminism = &verb.Nondeterminism{
+			Kind: ordering.WallClockTimers, Cause: section,
+			Text: "The timers of the function go by the wall clock. A replay sets them again for old rows, " +
+				"and they fire at other points of the input.",
+		}
+	}
 	return f
 }
 
@@ -101,6 +108,16 @@ func (f *Function) Prepare(ctx *verb.Context) keyed.Options {
 		}
 	}
 	return options
+}
+
+// OpenStore opens the state of an operator with key.
+func (f *Function) OpenStore(ctx *verb.Context) (*managed.Store, error) {
+	store, err := managed.Open(ctx, f.State)
+	if err != nil {
+		return nil, err
+	}
+	store.TTLFollowsTimers = f.name != "" && !f.State.Timed
+	return store, nil
 }
 
 // StandInFor returns the replacement that a test has registered for the named function, if any.

@@ -53,13 +53,15 @@ func compile(c *verb.Compiler) verb.Compiled {
 			if ctx.Timed {
 				return newInEventTime(ctx, times)
 			}
-			return keyed.New(ctx, keyed.Options{Alarms: true, Release: release}, &byWallClock{ctx: ctx, times: times})
+			o, err := keyed.New(ctx, keyed.Options{Alarms: true, Release: release}, &byWallClock{ctx: ctx, times: times})
+			return holder{o}, err
 		},
 	}
 	if !state.Timed {
 		compiled.Traits.Nondeterminism = &verb.Nondeterminism{
-			Kind: "now", Cause: section,
-			Text: "Records leave by the wall clock. In a replay, those whose time has passed leave as they arrive.",
+			Kind: ordering.WallClockTimers, Cause: section,
+			Text: "Records leave by the wall clock. In a replay, those whose time has passed leave as they arrive. " +
+				"An existing append topic never gets those whose time comes while a rebuild has paused the job.",
 		}
 	}
 	return compiled
@@ -84,6 +86,12 @@ func (t releaseTimes) of(r *record.Record) (int64, error) {
 	}
 	return at, nil
 }
+
+// holder is the operator for an input without event time.
+type holder struct{ *keyed.Operator }
+
+// AlarmsHoldRecords makes a bounded run wait until all records have left; see task/finite.go.
+func (holder) AlarmsHoldRecords() {}
 
 // byWallClock is the keyed.Handler for an input without event time.
 type byWallClock struct {
@@ -163,12 +171,13 @@ func (o *inEventTime) Barrier(n record.CheckpointID, b *record.Batch) (more bool
 	return o.sorter.Barrier(n, b)
 }
 
-// passer is a keyed.Handler that emits each record as it is.
+// passer is a keyed.Handler that emits each record with the time at which it leaves. For a late
+// record, that is its due time, so that no step downstream takes the result for late.
 type passer struct{}
 
 // Record implements keyed.Handler.
 func (passer) Record(c *keyed.Call, r *record.Record) error {
-	c.Pass(format.Copy(c.Batch, r.Value))
+	c.Emit(format.Copy(c.Batch, r.Value), c.Time)
 	return nil
 }
 

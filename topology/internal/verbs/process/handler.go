@@ -34,7 +34,7 @@ type handler struct {
 // newKeyed returns the operator with key. policy may be nil.
 func newKeyed(v invoker, f *call.Function, policy *retry.Policy) (_ verb.Operator, err error) {
 	h, options := &handler{invoker: v}, f.Prepare(v.ctx)
-	if h.store, err = managed.Open(v.ctx, f.State); err != nil {
+	if h.store, err = f.OpenStore(v.ctx); err != nil {
 		return nil, err
 	}
 	if h.held, err = retry.Open(v.ctx, policy); err != nil {
