@@ -48,7 +48,7 @@ func (r *run) openWriter(ctx context.Context, limits map[string]int) (*writer, e
 		return nil, err
 	}
 	hook := new(unanswered)
-	client, err := kgo.NewClient(append(r.Client.Options.Franz(), kgo.WithHooks(hook),
+	client, err := kgo.NewClient(append(kafka.Franz(r.Client.Options), kgo.WithHooks(hook),
 		kgo.TransactionalID(t.Name), kgo.TransactionTimeout(transactionTimeout),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.MetadataMinAge(100*time.Millisecond),
 		kgo.ProducerBatchMaxBytesFn(func(topic string) int32 {

@@ -99,7 +99,7 @@ func (t *Topic) Check(in Input, needsKeys bool) error {
 // Write writes the records, in order within each partition. It returns the number of records that
 // the brokers have acknowledged, also with an error. The error tells which lines are in doubt.
 func (t *Topic) Write(ctx context.Context, in Input) (written int, err error) {
-	client, err := kgo.NewClient(append(t.connection.Franz(), kgo.DefaultProduceTopic(t.Name),
+	client, err := kgo.NewClient(append(kafka.Franz(t.connection), kgo.DefaultProduceTopic(t.Name),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchMaxBytes(int32(t.messageBytes)),
 		kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.MetadataMinAge(100*time.Millisecond))...)
 	if err != nil {

@@ -17,8 +17,8 @@ import (
 )
 
 // Franz returns the options for a franz-go client. Commands use one to read and write records
-// outside a job.
-func (o Options) Franz() []kgo.Opt {
+// outside a job. As a method, it would make each package that uses Options compile that client's generic types.
+func Franz(o Options) []kgo.Opt {
 	o.History = cmp.Or(o.History, new(History))
 	opts := []kgo.Opt{
 		kgo.SeedBrokers(o.Brokers...), kgo.Dialer(o.dial), kgo.DisableClientMetrics(),

@@ -18,7 +18,7 @@ type Remover struct{ client *kgo.Client }
 
 // NewRemover does no I/O.
 func NewRemover(o Options) (*Remover, error) {
-	client, err := kgo.NewClient(o.Franz()...)
+	client, err := kgo.NewClient(Franz(o)...)
 	return &Remover{client}, err
 }
 

@@ -36,7 +36,7 @@ func TestLoginsUseTheRotatedPassword(t *testing.T) {
 			Brokers: f.Brokers(),
 			SASL:    kafka.SASL{Mechanism: mechanism, Username: "weir", Password: "first", PasswordFile: file},
 		}
-		client, err := kgo.NewClient(o.Franz()...)
+		client, err := kgo.NewClient(kafka.Franz(o)...)
 		if err != nil {
 			t.Fatal(err)
 		}

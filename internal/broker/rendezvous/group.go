@@ -111,7 +111,7 @@ func (g *Group) takeMetadata() []byte {
 // *RefusedError if the brokers refuse the first join. All later errors are retried: instances that
 // have found each other work without the group, so its failure should not stop them.
 func (g *Group) Run(ctx context.Context) error {
-	client, err := kgo.NewClient(append(g.opts.Kafka.Franz(), kgo.FetchMaxBytes(maxResponse),
+	client, err := kgo.NewClient(append(kafka.Franz(g.opts.Kafka), kgo.FetchMaxBytes(maxResponse),
 		kgo.BrokerMaxReadBytes(maxResponse))...)
 	if err != nil {
 		return fmt.Errorf("client for the consumer group %s: %w", g.opts.Name, err)

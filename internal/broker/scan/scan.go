@@ -68,7 +68,7 @@ func Open(ctx context.Context, o kafka.Options) (*Client, error) {
 	all := map[string]kafka.Remote{"": {Options: o}}
 	maps.Copy(all, o.Remotes)
 	for name, each := range all {
-		fetcher, err := kgo.NewClient(append(each.Franz(), kgo.MaxDecompressBatchBytes(MaxBatchBytes),
+		fetcher, err := kgo.NewClient(append(kafka.Franz(each.Options), kgo.MaxDecompressBatchBytes(MaxBatchBytes),
 			kgo.DisableClientMetrics())...)
 		if err != nil {
 			c.Close()

@@ -30,8 +30,7 @@ var costlyGenerics = []struct {
 	{"pebble/v2/internal/manifest.(*node[", 12, "put Pebble's database behind an interface"},
 	{"swiss.(*Map[", 12, "put Pebble's cache behind an interface"},
 	{"HashTrieMap[", 22, "replace the sync.Map with a map and a mutex"},
-	// The released method kafka.Options.Franz takes franz-go to every package that can reach Options.
-	{"kgo.(*ring[", 60, "keep kafka.Options and franz-go's client out of widely used types"},
+	{"kgo.(*ring[", 60, "keep franz-go's client out of widely used types"},
 }
 
 func TestCostlyGenericsDoNotSpread(t *testing.T) {

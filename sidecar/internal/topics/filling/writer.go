@@ -52,7 +52,7 @@ func openWriter(ctx context.Context, s *settings.Settings, topic string) (*write
 // writers.
 func takeOver(ctx context.Context, s *settings.Settings, topic string, timeout time.Duration) (*writer, error) {
 	const requestBytes = kafka.DefaultMaxRequestBytes // a row of maxRow bytes fits
-	client, err := kgo.NewClient(append(s.Kafka.Franz(),
+	client, err := kgo.NewClient(append(kafka.Franz(s.Kafka),
 		kgo.BrokerMaxWriteBytes(requestBytes), kgo.ProducerBatchMaxBytes(requestBytes),
 		kgo.TransactionalID(topic), kgo.TransactionTimeout(timeout), kgo.DefaultProduceTopic(topic),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.MaxBufferedBytes(maxBuffered),
