@@ -111,7 +111,7 @@ func (r *Rollback) changesFromFile(ctx context.Context) changeFilter {
 			return true
 		}
 		c, err := j.readCandidate(ctx, savepoint)
-		if err != nil || !stored.IsOutdated(c.State) {
+		if err != nil || from != "" && !stored.IsOutdated(c.State) {
 			return false
 		}
 		if c.saved.Written != nil && slices.Contains(revisions, c.saved.Written.Revision) {

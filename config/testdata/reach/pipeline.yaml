@@ -38,6 +38,8 @@ operators:
   top: {from: rows, key: n, top: {n: 1, by: n}}
   last_row: {from: totals, key: n, last_row: true}
   map_once: {from: totals, map_once: {n: n}}
+  to_changelog: {from: totals, to_changelog: {n: n}, op_codes: {field: op, insert: '"i"'}}
+  from_changelog: {from: to_changelog, from_changelog: {op: op, add: [i]}}
   over: {from: rows, key: n, over: {select: {c: count()}}}
   sessions: {from: rows, key: n, sessions: {gap: 1m}}
   window_rows: {from: totals, key: n, window_rows: {time: n}, window: {size: 1m}}
