@@ -96,30 +96,53 @@ func (d *Decoder) Shortfall() error {
 // Encoder turns JSON objects into rows. One goroutine uses it.
 type Encoder struct {
 	dialect Dialect
-	// special lists the characters that need quotes.
-	special string
+	// special lists the characters that need quotes, and splits those at which a spreadsheet may begin
+	// a cell within a text.
+	special, splits string
 	// members has the JSON value of each column in the current object. line is the row so far, and
-	// cell is the buffer into which a JSON string is unquoted.
-	members    [][]byte
-	line, cell []byte
+	// cell is the buffer into which a JSON string is unquoted, and guarded is that of guard.
+	members             [][]byte
+	line, cell, guarded []byte
 }
 
 // NewEncoder returns an encoder that writes one cell for each member name in d.Columns.
 func NewEncoder(d Dialect) *Encoder {
 	d.Separator = cmp.Or(d.Separator, ',')
-	special := "\"\r\n\ufeff" + string(rune(d.Separator))
-	// A spreadsheet may split at each of these, and an apostrophe guards only the start of a cell.
-	if d.Spreadsheet {
-		special += ",;\t"
+	separator := string(rune(d.Separator))
+	return &Encoder{
+		dialect: d, special: "\"\r\n\ufeff" + separator, splits: strings.ReplaceAll(",;\t\r\n", separator, ""),
+		members: make([][]byte, len(d.Columns)),
 	}
-	return &Encoder{dialect: d, special: special, members: make([][]byte, len(d.Columns))}
+}
+
+// guard returns text with an apostrophe before each formula, if the rows are for a spreadsheet.
+//
+// A spreadsheet often takes its separator from the language of the user. If that differs from ours, our
+// quotes are in the middle of its cells, and have no effect. It reads 1,"a;=B1;" as three cells, of which
+// the second is a formula. So each part of the text that can begin a cell is guarded.
+func (e *Encoder) guard(text []byte) []byte {
+	if !e.dialect.Spreadsheet {
+		return text
+	}
+	e.guarded = e.guarded[:0]
+	for len(text) > 0 {
+		part := text
+		if i := bytes.IndexAny(text, e.splits); i >= 0 {
+			part = text[:i+1]
+		}
+		if looksLikeFormula(part) {
+			e.guarded = append(e.guarded, '\'')
+		}
+		e.guarded, text = append(e.guarded, part...), text[len(part):]
+	}
+	return e.guarded
 }
 
 // looksLikeFormula reports whether a spreadsheet may compute a cell with the given text. Some programs
-// skip blanks first, and some take the signs of East Asian fonts too.
+// skip blanks and quotes first, and some take the signs of East Asian fonts too.
 func looksLikeFormula(text []byte) bool {
-	isBlank := func(r rune) bool { return unicode.IsSpace(r) || unicode.In(r, unicode.Cc, unicode.Cf) }
-	first, _ := utf8.DecodeRune(bytes.TrimLeftFunc(text, isBlank))
+	isSkipped := func(r rune) bool { return r == '"' || unicode.IsSpace(r) || unicode.In(r, unicode.Cc, unicode.Cf) }
+	first, _ := utf8.DecodeRune(bytes.TrimLeftFunc(text, isSkipped))
 	return strings.ContainsRune("=+-@＝＋－＠", first)
 }
 
@@ -153,12 +176,11 @@ func (e *Encoder) add(member []byte) (err error) {
 		return nil
 	case member[0] == '"':
 		e.cell, err = lazyjson.Unquote(e.cell[:0], member)
-		if e.dialect.Spreadsheet && looksLikeFormula(e.cell) {
-			e.cell = slices.Insert(e.cell, 0, '\'')
-		}
-		member = e.cell
+		member = e.guard(e.cell)
+	case member[0] == '{', member[0] == '[':
+		member = e.guard(member)
 	// The value is a number or a boolean, so a point in it is a decimal mark.
-	case e.dialect.Decimal == ',' && member[0] != '{' && member[0] != '[':
+	case e.dialect.Decimal == ',':
 		member = bytes.Replace(member, []byte("."), []byte(","), 1)
 	}
 	if string(member) != e.dialect.Null && !bytes.ContainsAny(member, e.special) {
