@@ -108,6 +108,25 @@ func TestARenamedProtobufFieldKeepsItsColumn(t *testing.T) {
 	wantError(t, err, "the schema has no field city")
 }
 
+func TestAColumnDoesNotFollowItsNumberToAnotherField(t *testing.T) {
+	const first = "string city = 1; string zip = 2;"
+	for name, later := range map[string][]string{
+		"reused":     {"string zip = 2;", "string country = 1; string zip = 2;"},
+		"renumbered": {"string zip = 1; string street = 2;"},
+		"moved":      {"string town = 1; string street = 2; string zip = 3;"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newRig(t)
+			for _, fields := range append([]string{first}, later...) {
+				r.register("in-value", sr.TypeProtobuf, `syntax = "proto3"; message M {`+fields+`}`)
+			}
+			format := "'format' = 'proto-registry', 'proto-registry.url' = '" + r.registry.URL() + "'"
+			_, err := loadScript(t, "job.sql", table("in", "(city STRING, zip STRING)", format)+copyToJSON)
+			wantError(t, err, "the schema has no field city")
+		})
+	}
+}
+
 func TestCSVForASpreadsheetHasNoFormulas(t *testing.T) {
 	const columns = "(name STRING, n INT)"
 	input := values(lines(`{"name":"=1+1","n":-5}`, `{"name":" @SUM(A1)"}`, `{"name":"a;=1"}`, `{"name":"a-b","n":1}`,
@@ -117,7 +136,7 @@ func TestCSVForASpreadsheetHasNoFormulas(t *testing.T) {
 			"CREATE TABLE nowhere WITH ('connector' = 'blackhole') AS SELECT * FROM `out`;"
 	}
 	startScript(t, "job.sql", script(", 'weir.csv.spreadsheet' = 'true'")).run(input...).
-		want("out", `'=1+1,-5`, `' @SUM(A1),`, `"a;=1",`, `a-b,1`, "\"'\t+1,2\",")
+		want("out", `'=1+1,-5`, `' @SUM(A1),`, `a;'=1,`, `a-b,1`, "\"\t'+1,2\",")
 	startScript(t, "job.sql", script("")).run(input...).
 		want("out", `=1+1,-5`, `@SUM(A1),`, `a;=1,`, `a-b,1`, "\"\t+1,2\",")
 }

@@ -192,7 +192,7 @@ func keepsFields(messages messagePair, want *schema.Type) bool {
 		if column == nil {
 			continue
 		}
-		if w == nil || !convertible(w, r) {
+		if w == nil || !convertible(w, r) || movesName(messages, w, r) {
 			return false
 		}
 		column = wantedValue(r, column)
@@ -204,6 +204,13 @@ func keepsFields(messages messagePair, want *schema.Type) bool {
 		}
 	}
 	return true
+}
+
+// movesName reports whether w and r, which have one number, differ in a name that the other message has
+// for another field. The fields have then been renumbered, and w has other data than r.
+func movesName(p messagePair, w, r protoreflect.FieldDescriptor) bool {
+	return w.Name() != r.Name() &&
+		(p.reader.Fields().ByName(w.Name()) != nil || p.writer.Fields().ByName(r.Name()) != nil)
 }
 
 // rootPath is the path of the whole value in a reason.

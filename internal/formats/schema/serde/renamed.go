@@ -30,8 +30,9 @@ func (o Options) misfits(m schema.Message) int {
 }
 
 // beforeRenames returns the newest of the versions that fit the most columns, with its message. Only
-// a version counts whose columns are all still fields of latest, a bound message. If none fits more
-// columns than latest does, m is latest, and the version is zero.
+// a version counts whose columns are fields of each later one, because the number of a removed field
+// may return with another meaning. If none fits more columns than latest does, which is a bound message,
+// m is latest, and the version is zero.
 func (c *Catalog) beforeRenames(
 	ctx context.Context, o Options, latest schema.Message,
 ) (found registered, m schema.Message, err error) {
@@ -40,15 +41,18 @@ func (c *Catalog) beforeRenames(
 		return found, nil, err
 	}
 	m = latest
+	later := []schema.Message{latest}
 	for v, err := range c.history(ctx, o.Format, subject) {
 		if err != nil || o.misfits(m) == 0 {
 			return found, m, err
 		}
 		if earlier, err := v.schema.Named(latest.Name()); err == nil {
 			earlier = o.bind(earlier)
-			if o.misfits(earlier) < o.misfits(m) && protobuf.KeepsColumns(earlier, latest) {
+			losesColumn := func(next schema.Message) bool { return !protobuf.KeepsColumns(earlier, next) }
+			if o.misfits(earlier) < o.misfits(m) && !slices.ContainsFunc(later, losesColumn) {
 				found, m = v, earlier
 			}
+			later = append(later, earlier)
 		}
 	}
 	return found, m, nil
