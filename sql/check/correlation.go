@@ -58,6 +58,25 @@ func (l link) condition(column *syntax.Expr) *syntax.Expr {
 	return equality
 }
 
+// notMatchingNaN returns a condition of the subquery's WHERE that reads the enclosing query. An equality
+// may become the key of a join, in which NaN equals NaN. So its outer operand gives null for NaN, which
+// drops a row as the false comparison does.
+func (s *subquery) notMatchingNaN(e *syntax.Expr, isOuter func(*syntax.Expr) bool) *syntax.Expr {
+	if !syntax.IsCallOf(e, "=") {
+		return e
+	}
+	isOwn := func(e *syntax.Expr) bool { return syntax.IsColumnName(e) && !isOuter(e) }
+	for i, outer := range e.Args {
+		if e.Args[1-i].Contains(isOwn) && !outer.Contains(isOwn) && s.outer.in.Names.Try(outer).Type.Kind == types.Double {
+			ruled := *e
+			ruled.Args = slices.Clone(e.Args)
+			ruled.Args[i] = s.call(implied.NaNAsNull, outer)
+			return &ruled
+		}
+	}
+	return e
+}
+
 func (s *subquery) bothScopes(rows correlation) *clause.Scope {
 	return clause.ScopeOf(slices.Concat(s.outer.in.Names.Columns, rows.in.Names.Columns))
 }

@@ -214,7 +214,7 @@ func (s *subquery) readCorrelated(def *syntax.Select, in *clause.Input, isOuter 
 	var own, shared []*syntax.Expr
 	for _, e := range syntax.SplitAnd(def.Where) {
 		if e.Contains(isOuter) {
-			shared = append(shared, e)
+			shared = append(shared, s.notMatchingNaN(e, isOuter))
 		} else {
 			own = append(own, e)
 		}

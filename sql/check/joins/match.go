@@ -188,6 +188,12 @@ func byKey(j *relation.Join, conditions []*expr.Expr) *matching {
 			return nil
 		}
 
+		// The right rows keep the keys that they have, so the left key must apply this rule.
+		left := all[i].Left
+		if all[i].Right.Calls(implied.NaNAsNull) {
+			all[i].Left = expr.New(expr.Call, implied.NaNAsNull, left.Type, left)
+		}
+
 		// If a key column in milliseconds is compared with a Fine timestamp, it has been cast to
 		// Fine, and Unrefined removes that cast. The join then looks the row up by milliseconds.
 		// The condition is not ensured, and so is still tested for each pair.

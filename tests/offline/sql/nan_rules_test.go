@@ -124,11 +124,35 @@ func TestAnEqualityOfAJoinMatchesNaNWhetherOrNotItIsTheKey(t *testing.T) {
 	}
 }
 
+// With OR, the equality is a plain comparison, and cannot become the key of a join.
+func TestAnEqualityInACorrelatedSubqueryIsFalseForNaN(t *testing.T) {
+	const lines = `{"k":1,"x":"NaN"}` + "\n" + `{"k":2,"x":2}` + "\n" + `{"k":3}`
+	tables := []string{"t", "(SELECT x, MAX(k) k FROM t GROUP BY x)", "(SELECT k, MAX(x) x FROM t GROUP BY k)"}
+	for query, want := range map[string]string{
+		"WHERE EXISTS (SELECT 1 FROM %s b WHERE %s)":                    "2",
+		"WHERE NOT EXISTS (SELECT 1 FROM %s b WHERE %s)":                "4",
+		"WHERE a.k IN (SELECT k FROM %s b WHERE %s)":                    "2",
+		"WHERE (SELECT COUNT(*) FROM %s b WHERE %s) = 0":                "4",
+		"WHERE (SELECT MAX(k) FROM %s b WHERE %s AND b.k >= a.k) = a.k": "2",
+		", LATERAL (SELECT k AS j FROM %s b WHERE %s) c":                "2",
+	} {
+		for i := range len(tables) * len(tables) {
+			for _, equality := range []string{"b.x = a.x", "(b.x = a.x OR b.k < 0)"} {
+				text := "SELECT SUM(a.k) n FROM " + tables[i%len(tables)] + " a " +
+					fmt.Sprintf(query, tables[i/len(tables)], equality)
+				if got := finalRowsOver(t, "k INT, x DOUBLE", lines, text); got != `{"n":`+want+`}` {
+					t.Errorf("%s gives %s, want %s", text, got, want)
+				}
+			}
+		}
+	}
+}
+
 // A job keeps its state only if its stored plan stays the same.
 func TestAStoredPlanHasNoRulesForNaN(t *testing.T) {
 	for _, value := range []string{
 		"RANK() OVER (ORDER BY x)", "IF(x < ANY (SELECT (x) + CHAR_LENGTH(')') FROM s), 1, 0)",
-		"IF(x > ALL (SELECT x FROM s), 1, 0)",
+		"IF(x > ALL (SELECT x FROM s), 1, 0)", "(SELECT COUNT(*) FROM s b WHERE b.x = s.x)",
 	} {
 		g := load(t, "job.sql", `SET pipeline.name = ranks;
 CREATE TABLE s (k INT PRIMARY KEY NOT ENFORCED, x DOUBLE) `+upserts+`'in');
