@@ -210,32 +210,33 @@ func (d *avroDrawer) unionColumn(branches []avroType) string {
 // negativeZero matches that number in the text of a value. It equals zero, and SQL does not keep its sign.
 var negativeZero = regexp.MustCompile(`-0\b([^.])`)
 
-func TestACopyOfRandomAvroIsEqual(t *testing.T) {
-	checkCopies(t, func(t *testing.T, r *rand.Rand) drawn {
-		root := (&avroDrawer{Rand: r}).record(3, 1+r.IntN(4))
-		parsed, err := avro.Parse(root.schema)
-		must(t, err)
-		read := func(payload []byte) string {
-			var value any
-			if rest, err := parsed.Decode(payload, &value, avro.TaggedUnions()); err != nil || len(rest) > 0 {
-				t.Fatalf("%x is no value of %s: %v", payload, root.schema, err)
-			}
-			return negativeZero.ReplaceAllString(fmt.Sprint(value), "0$1")
-		}
+func TestACopyOfRandomAvroIsEqual(t *testing.T) { checkCopies(t, drawAvro) }
 
-		d := drawn{
-			options: "'format' = 'avro', 'weir.schema.text' = " + sqlText(root.schema),
-			columns: []string{"(" + strings.Join(root.fields, ", ") + ")"},
-			differ: func(original, copied []byte) string {
-				if read(original) == read(copied) {
-					return ""
-				}
-				return fmt.Sprintf("%s\nhas become\n%s", read(original), read(copied))
-			},
+func drawAvro(t *testing.T, r *rand.Rand) drawn {
+	root := (&avroDrawer{Rand: r}).record(3, 1+r.IntN(4))
+	parsed, err := avro.Parse(root.schema)
+	must(t, err)
+	read := func(payload []byte) string {
+		var value any
+		if rest, err := parsed.Decode(payload, &value, avro.TaggedUnions()); err != nil || len(rest) > 0 {
+			t.Fatalf("%x is no value of %s: %v", payload, root.schema, err)
 		}
-		for range drawnValues {
-			d.payloads = append(d.payloads, root.draw([]byte{}))
-		}
-		return d
-	})
+		return negativeZero.ReplaceAllString(fmt.Sprint(value), "0$1")
+	}
+
+	d := drawn{
+		schema:  root.schema,
+		options: "'format' = 'avro', 'weir.schema.text' = " + sqlText(root.schema),
+		columns: []string{"(" + strings.Join(root.fields, ", ") + ")"},
+		differ: func(original, copied []byte) string {
+			if read(original) == read(copied) {
+				return ""
+			}
+			return fmt.Sprintf("%s\nhas become\n%s", read(original), read(copied))
+		},
+	}
+	for range drawnValues {
+		d.payloads = append(d.payloads, root.draw([]byte{}))
+	}
+	return d
 }

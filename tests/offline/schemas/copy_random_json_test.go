@@ -232,31 +232,32 @@ func jsonSchemaFormat(schema string) string {
 	return "'format' = 'json-registry', 'weir.schema.framing' = 'none', 'json-registry.schema' = " + sqlText(schema)
 }
 
-func TestACopyOfRandomJSONSchemaIsEqual(t *testing.T) {
-	checkCopies(t, func(t *testing.T, r *rand.Rand) drawn {
-		drawer := &jsonDrawer{Rand: r}
-		root := pick(r, drawer.object, drawer.object, drawer.events)(2)
-		root.schema["$schema"] = pick(r, draft7, draft2020)
-		schema, err := json.Marshal(root.schema)
-		must(t, err)
-		validate := validatorOf(t, schema)
+func TestACopyOfRandomJSONSchemaIsEqual(t *testing.T) { checkCopies(t, drawJSONSchema) }
 
-		d := drawn{
-			options: jsonSchemaFormat(string(schema)), columns: []string{"(" + strings.Join(root.fields, ", ") + ")"},
-			differ: func(original, copied []byte) string {
-				err := validate(copied)
-				if err == nil && reflect.DeepEqual(root.meaningOf(exactly(t, original)), root.meaningOf(exactly(t, copied))) {
-					return ""
-				}
-				return fmt.Sprintf("%s\nhas become\n%s\n%v", original, copied, err)
-			},
-		}
-		for range drawnValues {
-			payload, err := json.Marshal(root.draw())
-			must(t, err)
-			must(t, validate(payload))
-			d.payloads = append(d.payloads, payload)
-		}
-		return d
-	})
+func drawJSONSchema(t *testing.T, r *rand.Rand) drawn {
+	drawer := &jsonDrawer{Rand: r}
+	root := pick(r, drawer.object, drawer.object, drawer.events)(2)
+	root.schema["$schema"] = pick(r, draft7, draft2020)
+	schema, err := json.Marshal(root.schema)
+	must(t, err)
+	validate := validatorOf(t, schema)
+
+	d := drawn{
+		schema:  string(schema),
+		options: jsonSchemaFormat(string(schema)), columns: []string{"(" + strings.Join(root.fields, ", ") + ")"},
+		differ: func(original, copied []byte) string {
+			err := validate(copied)
+			if err == nil && reflect.DeepEqual(root.meaningOf(exactly(t, original)), root.meaningOf(exactly(t, copied))) {
+				return ""
+			}
+			return fmt.Sprintf("%s\nhas become\n%s\n%v", original, copied, err)
+		},
+	}
+	for range drawnValues {
+		payload, err := json.Marshal(root.draw())
+		must(t, err)
+		must(t, validate(payload))
+		d.payloads = append(d.payloads, payload)
+	}
+	return d
 }

@@ -20,6 +20,8 @@ type drawn struct {
 	options  string
 	columns  []string
 	payloads [][]byte
+	// schema is the text of an Avro schema or a JSON Schema.
+	schema string
 	// differ returns why a payload is no copy of the original, or "".
 	differ func(original, copied []byte) string
 }
