@@ -44,11 +44,10 @@ func hasColumnNames(t types.Type) bool {
 	})
 }
 
-// schemaColumns returns the columns of a record schema. Most get the type that SQL infers for a
-// table that lists no columns (sqlcolumns.OfFormat). The exceptions below get a more exact type, which
-// that inference never gives, but which a script can declare.
+// schemaColumns returns the columns of a record schema. Most get their type from sqlcolumns.ToDeclare.
+// The exceptions below get a more exact type, which SQL never infers, but which a script can declare.
 func schemaColumns(format string, record *schema.Type) (columns []column) {
-	for i, def := range sqlcolumns.OfFormat(format, record) {
+	for i, def := range sqlcolumns.ToDeclare(format, record) {
 		switch t := record.Fields[i].Type; {
 		case t.Zoned:
 			def.Type = types.TimestampOf(types.TimestampLTZ, 6)

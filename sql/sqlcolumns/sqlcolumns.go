@@ -82,10 +82,19 @@ func OfFile(ctx context.Context, o serde.Options) ([]syntax.ColumnDef, error) {
 
 // OfFormat returns the columns that a table takes from a record of a schema in the given format. For
 // Protobuf and JSON Schema, bytes are BYTES, and a value without a fixed type is a VARIANT. For Avro it
-// equals Of, except that a union has members for the records that its fields do not tell apart.
+// equals Of.
 func OfFormat(format string, t *schema.Type) []syntax.ColumnDef {
-	exact := format == serde.Protobuf || format == serde.JSONSchema
-	return inference{exact: exact, marks: format == serde.Avro}.columns(t)
+	return inference{exact: format == serde.Protobuf || format == serde.JSONSchema}.columns(t)
+}
+
+// ToDeclare returns the columns for a new script to list. They equal OfFormat, except that an Avro union
+// has a BOOLEAN for each record if its fields do not tell them apart. A table that lists no columns lacks
+// those, because they would change the output and the stored rows of existing scripts.
+func ToDeclare(format string, t *schema.Type) []syntax.ColumnDef {
+	if format != serde.Avro {
+		return OfFormat(format, t)
+	}
+	return inference{marks: true}.columns(t)
 }
 
 // Of returns a column for each field of a record. The state of jobs depends on the column types, so
@@ -139,7 +148,7 @@ func (n inference) typeOf(t *schema.Type) types.Type {
 func (n inference) members(t *schema.Type) (members []types.Member) {
 	for _, name := range slices.Sorted(slices.Values(t.Marks)) {
 		if n.marks && t.Field(name) == nil {
-			members = append(members, types.Member{Name: name, Type: types.Of(types.Boolean), IsMark: true})
+			members = append(members, types.Member{Name: name, Type: types.Of(types.Boolean)})
 		}
 	}
 	for _, f := range t.Fields {

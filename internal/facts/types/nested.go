@@ -9,9 +9,6 @@ import (
 type Member struct {
 	Name string
 	Type Type
-	// IsMark is true for a BOOLEAN that a table takes from its Avro schema, and that tells whether a union
-	// has the record of that name. The text of a type does not show it.
-	IsMark bool
 }
 
 // link is a node of the linked list of a type's members. With a slice in its place, == could not
@@ -95,10 +92,10 @@ func (t Type) nestedText() string {
 }
 
 // byMember reports whether a and b are of one kind, and each pair of their members fits. For two
-// maps, the types of the keys must fit too. The marks of two different records do not fit.
+// maps, the types of the keys must fit too.
 func byMember(a, b Type, fits func(a, b Type) bool) bool {
-	pairFits := func(x, y Member) bool { return (!x.IsMark || !y.IsMark || x.Name == y.Name) && fits(x.Type, y.Type) }
-	return a.Kind == b.Kind && slices.EqualFunc(a.Members(), b.Members(), pairFits) &&
+	return a.Kind == b.Kind &&
+		slices.EqualFunc(a.Members(), b.Members(), func(x, y Member) bool { return fits(x.Type, y.Type) }) &&
 		(a.Kind != Map || fits(a.Key(), b.Key()))
 }
 

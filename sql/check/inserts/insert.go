@@ -140,7 +140,6 @@ func assign(b *clause.Builder, s *syntax.Insert, t *tabledef.Table, r *relation.
 	}
 	for n, i := range targets {
 		assigned[i] = r.Columns[n]
-		assigned[i].Value = withMarksOf(assigned[i].Value, t.Columns[i].Type)
 		bind.WarnOfLostFraction(b.Binder, assigned[i].Value, t.Columns[i].Type)
 		if value, def := assigned[i].Value, t.Columns[i]; !value.Fits(def.Type) && !value.Has(expr.HasError) {
 			b.Errorf(value.Pos, "this is of type %s, and goes into the column %s of type %s; reorder the columns, or use CAST",

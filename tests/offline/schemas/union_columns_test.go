@@ -10,6 +10,9 @@ const (
 	off   = `{"type":"record","name":"Off","fields":[]}`
 	note  = `{"type":"record","name":"Note","fields":[{"name":"note","type":"string"}]}`
 	alarm = `[` + on + `,` + off + `,` + note + `]`
+
+	alarmRow = "ROW<Note BOOLEAN, `Off` BOOLEAN, `On` BOOLEAN, note STRING>"
+	onOffRow = "ROW<`Off` BOOLEAN, `On` BOOLEAN>"
 )
 
 func TestAQueryTellsTheBranchOfAUnion(t *testing.T) {
@@ -17,12 +20,11 @@ func TestAQueryTellsTheBranchOfAUnion(t *testing.T) {
 		e, column    string
 		values, want []string
 	}{
-		{alarm, "", []string{"00", "02", "04 0261"}, []string{
+		{alarm, alarmRow, []string{"00", "02", "04 0261"}, []string{
 			`{"Note":false,"Off":false,"On":true,"note":null}`, `{"Note":false,"Off":true,"On":false,"note":null}`,
 			`{"Note":true,"Off":false,"On":false,"note":"a"}`,
 		}},
-		// The fields tell these records apart.
-		{`[` + on + `,` + note + `]`, "", []string{"00", "02 0261"}, []string{`{"note":null}`, `{"note":"a"}`}},
+		{alarm, "", []string{"00", "02", "04 0261"}, []string{`{"note":null}`, `{"note":null}`, `{"note":"a"}`}},
 		{alarm, "ROW<note STRING>", []string{"00", "04 0261"}, []string{`{"note":null}`, `{"note":"a"}`}},
 		{alarm, "ROW<note STRING, `Off` BOOLEAN>", []string{"00", "02"}, []string{
 			`{"note":null,"Off":false}`, `{"note":null,"Off":true}`,
@@ -33,7 +35,7 @@ func TestAQueryTellsTheBranchOfAUnion(t *testing.T) {
 		{`["null","long","string"]`, "ROW<`long` BIGINT, `string` STRING>", []string{"00", "02 0a", "04 0235"}, []string{
 			`null`, `{"long":5,"string":null}`, `{"long":null,"string":"5"}`,
 		}},
-		{`{"type":"array","items":[` + on + `,` + off + `]}`, "", []string{"04 02 00 00"}, []string{
+		{`{"type":"array","items":[` + on + `,` + off + `]}`, "ARRAY<" + onOffRow + ">", []string{"04 02 00 00"}, []string{
 			`[{"Off":true,"On":false},{"Off":false,"On":true}]`,
 		}},
 	} {
@@ -62,7 +64,7 @@ func TestMarksFollowTheVersionsOfAUnion(t *testing.T) {
 	_, single := r.framed("other-value", withField(on))
 	r.framed("in-value", withDefault)
 	_, later := r.framed("in-value", withField(alarm))
-	startScript(t, "job.sql", r.avroTable("in", "", 2)+copyToJSON).
+	startScript(t, "job.sql", r.avroTable("in", "(id BIGINT, e "+onOffRow+")", 2)+copyToJSON).
 		run(values(without("02"), single("02"), later("02 02"), later("02 04 0261"))...).
 		want("out", `{"id":1,"e":{"Off":true,"On":false}}`, `{"id":1,"e":{"Off":false,"On":true}}`,
 			`{"id":1,"e":{"Off":true,"On":false}}`, `{"id":1,"e":{"Off":false,"On":false}}`)
@@ -73,7 +75,8 @@ func TestAQueryChoosesTheBranchByAMark(t *testing.T) {
 	_, in := r.framed("in-value", withField(alarm))
 	_, out := r.framed("out-value", withField(alarm))
 	const swap = "INSERT INTO `out` SELECT id, ROW(e.Note, e.`On`, e.`Off`, UPPER(e.note)) FROM `in`;"
-	startScript(t, "job.sql", r.avroTable("in", "", 1)+r.avroTable("out", "", 1)+swap).
+	const marked = "(id BIGINT, e " + alarmRow + ")"
+	startScript(t, "job.sql", r.avroTable("in", marked, 1)+r.avroTable("out", marked, 1)+swap).
 		run(values(in("02 00"), in("02 02"), in("02 04 0261"))...).
 		wantValues("out", out("02 02"), out("02 00"), out("02 04 0241"))
 
@@ -96,8 +99,7 @@ func TestAQueryChoosesTheBranchByAMark(t *testing.T) {
 	}
 }
 
-// The script lists no marks, so their positions must not count.
-func TestACopyPairsTheMarksOfTwoSchemasByName(t *testing.T) {
+func TestACopyBetweenTwoSchemasKeepsItsBranch(t *testing.T) {
 	r := newRig(t)
 	archived := strings.Replace(closed, "Closed", "Archived", 1)
 	_, in := r.framed("in-value", withField(`[`+closed+`,`+reopened+`]`))
@@ -107,10 +109,29 @@ func TestACopyPairsTheMarksOfTwoSchemasByName(t *testing.T) {
 		startScript(t, "job.sql", r.avroTable("in", columns[0], 1)+r.avroTable("out", columns[1], 1)+copyAll).
 			run(values(in("02 00 0261"))...).wantValues("out", out("02 02 0261"))
 	}
+}
 
-	_, err := loadScript(t, "job.sql", r.avroTable("in", "", 1)+r.avroTable("out", "", 1)+
-		"INSERT INTO `out` SELECT id, IF(id > 0, e, NULL) FROM `in`;")
-	wantError(t, err, "goes into the column e")
+// The listed columns are those that each release takes from the schema. A job must not notice the edit.
+func TestATableWithoutColumnsHasNoMembersForBranches(t *testing.T) {
+	for _, c := range []struct{ e, column, value, want string }{
+		{alarm, "ROW<note STRING>", "04 0261", `{"note":"a"}`},
+		{`[` + on + `,` + off + `]`, "STRING", "02", `"{}"`},
+		{events, eventRow, toBob, `{"ticket":"a","to":"b"}`},
+	} {
+		r := newRig(t)
+		_, in := r.framed("in-value", withField(c.e))
+		script := func(columns string) string {
+			return r.avroTable("in", columns, 1) +
+				table("out", "(id BIGINT PRIMARY KEY NOT ENFORCED, e "+c.column+")", "'key.format' = 'json', 'format' = 'json'") +
+				"INSERT INTO `out` SELECT id, IF(id > 0, e, NULL) FROM `in` " +
+				"QUALIFY ROW_NUMBER() OVER (PARTITION BY id ORDER BY PROCTIME() DESC) = 1;"
+		}
+		j := startScript(t, "job.sql", script("(id BIGINT, e "+c.column+")")).run(values(in("02" + c.value))...)
+		wantStart(t, j, script(""), "")
+		j.run(values(in("04"+c.value))...).
+			want("out", `{"id":1} {"id":1,"e":`+c.want+`}`, `{"id":2} {"id":2,"e":`+c.want+`}`)
+		wantChangedResult(t, j, "")
+	}
 }
 
 func TestStoredRowsLackTheMembersThatAnEditAdds(t *testing.T) {

@@ -246,8 +246,7 @@ func TestAComputedValueDoesNotTakeTheBranchOfItsInput(t *testing.T) {
 	r := newRig(t)
 	r.framed("in-value", withField(events))
 	r.framed("out-value", withField(events))
-	const columns = "(id BIGINT, e " + eventRow + ")"
-	_, err := loadScript(t, "job.sql", r.avroTable("in", columns, 1)+r.avroTable("out", columns, 1)+"INSERT INTO `out` "+
+	_, err := loadScript(t, "job.sql", r.avroTable("in", "", 1)+r.avroTable("out", "", 1)+"INSERT INTO `out` "+
 		"SELECT * FROM `in` UNION ALL SELECT id, ROW('b', CAST(NULL AS STRING)) FROM `in`;")
 	wantError(t, err, "each Closed also fits Assigned")
 }

@@ -25,7 +25,7 @@ func ChangedResults(g *dag.Graph) (all []ChangedResult) {
 	for _, s := range g.Sources {
 		if s.Decoding.ShowsBranches() {
 			all = append(all, ChangedResult{Name: s.Name, Reason: "a ROW has members that tell the branch of an Avro " +
-				"union, which the running release does not fill; to do without them, list the columns of the table"})
+				"union, which the running release does not fill; to do without them, remove them from the column"})
 		}
 	}
 	for i := range g.Operators {
