@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/sql/expr"
+	"github.com/weirstream/weir/sql/function"
 	"github.com/weirstream/weir/sql/relation"
 	"github.com/weirstream/weir/sql/syntax"
 )
@@ -72,6 +73,9 @@ func arrivalUseOfOutput(out *relation.Output) *arrivalUse {
 	}
 
 	subject := "the row that " + t.Name + " keeps for a key"
+	if out.Update != nil {
+		subject = "the result of DO UPDATE for a key of " + t.Name
+	}
 	use := &arrivalUse{r.Pos, subject, r.Query.Input, out.Key, comparesPositions(out)}
 	if path := use.keyPath(); path.partitioned && path.direct && path.origin.Table == nil {
 		return nil
@@ -118,19 +122,23 @@ func (u *arrivalUse) keyPath() (path keyPath) {
 // copies. For a group, those read the key and the aggregates.
 func throughQueries(r *relation.Relation, parts []*expr.Expr) (*relation.Relation, []*expr.Expr) {
 	for r.Query != nil {
-		var behind []*expr.Expr
-		for _, c := range r.Columns {
-			if c.Read != nil && c.Value != nil && containsAll(parts, c.Read) {
-				behind = append(behind, copiedBy(c.Value)...)
-			}
-		}
-		parts = behind
+		parts = copiedInto(r, parts)
 		if r.Query.Group != nil {
 			break
 		}
 		r = r.Query.Input
 	}
 	return r, parts
+}
+
+// copiedInto returns the expressions of the query r of which parts, which read its columns, are copies.
+func copiedInto(r *relation.Relation, parts []*expr.Expr) (behind []*expr.Expr) {
+	for _, c := range r.Columns {
+		if c.Read != nil && c.Value != nil && containsAll(parts, c.Read) {
+			behind = append(behind, copiedBy(c.Value)...)
+		}
+	}
+	return behind
 }
 
 // streamSide returns the stream of a lookup in a topic or of an UNNEST, and otherwise nil.
@@ -240,21 +248,48 @@ func (o *Options) hasChosenOrder() bool {
 	return o.Local != nil || o.Script.Session.InTimeOrder || o.Script.Session.AcceptsArrival
 }
 
+// hasUndefinedOrder reports whether the records of a key can reach u in an undefined order, and the
+// script has not chosen one. u may be nil.
+func (l *lowering) hasUndefinedOrder(u *arrivalUse) bool {
+	if u == nil || l.hasChosenOrder() || u.keyPath().partitioned || u.hasUUIDKey() {
+		return false
+	}
+	// The watermark releases windows in order, so a join of their results has an order too.
+	return !slices.ContainsFunc(upstream(nil, u.input), joinsWindows) && !u.isOrderedByPositions()
+}
+
+// hasUUIDKey reports whether a part of the key is the result of UUID(), so that no two records share it.
+func (u *arrivalUse) hasUUIDKey() bool {
+	isUUID := func(e *expr.Expr) bool { return expr.IsSupplied(e) && e.Args[0].Name == function.SuppliedUUID }
+	parts := copiedBy(u.key)
+	for r := u.input; !slices.ContainsFunc(parts, isUUID); r = r.Query.Input {
+		if r.Query == nil || r.Query.Group != nil {
+			return false
+		}
+		parts = copiedInto(r, parts)
+	}
+	return true
+}
+
+// warnOfUpsertOrder is warnOfArrival for an output and its use. Weir cannot tell whether the order
+// matters to the user's own statement, so that gets only advice.
+func (l *lowering) warnOfUpsertOrder(out *relation.Output, u *arrivalUse) {
+	switch {
+	case !l.hasUndefinedOrder(u), out.Update != nil && out.Update.Commutes:
+	case out.Target.HasOwnSQL():
+		l.report.Advise(u.pos, "the statement of "+out.Target.Name+" runs for the rows of a key in their order of "+
+			"arrival, which can vary if they come from several partitions; if the order matters to the statement, "+
+			"SET 'weir.order' to 'time', and otherwise to 'arrival'")
+	default:
+		l.warnOfArrival(u)
+	}
+}
+
 // warnOfArrival warns if the records of a key can reach u in an undefined order, and the script has
 // not chosen an order. It gives at most one warning, with the most specific cause: a step with
 // another key, then a lookup, then several partitions. u may be nil.
 func (l *lowering) warnOfArrival(u *arrivalUse) {
-	if u == nil || l.hasChosenOrder() {
-		return
-	}
-	path := u.keyPath()
-	// A join of the results of windows needs no warning either, because the watermark releases the
-	// windows in order.
-	if path.partitioned || slices.ContainsFunc(upstream(nil, u.input), joinsWindows) {
-		return
-	}
-
-	if u.isOrderedByPositions() {
+	if !l.hasUndefinedOrder(u) {
 		return
 	}
 	if !u.comparesPositions && l.warnOfRegrouping(u, "SET 'weir.order' to 'time' to sort the records") {
@@ -282,6 +317,11 @@ func (l *lowering) warnOfArrival(u *arrivalUse) {
 // step of r. That step could not sort by itself without dropping late records.
 func (l *lowering) orderFor(s *stream, r *relation.Relation, role string, u *arrivalUse) {
 	l.warnOfArrival(u)
+	l.sortFor(s, r, role, u)
+}
+
+// sortFor is orderFor without the warning.
+func (l *lowering) sortFor(s *stream, r *relation.Relation, role string, u *arrivalUse) {
 	// Records without event time cannot be sorted.
 	if u == nil || !l.Script.Session.InTimeOrder || !l.timed[u.input] {
 		return

@@ -189,7 +189,9 @@ func (l *lowering) output(out *relation.Output) {
 	// A stream into an upsert table may have to be sorted by time, so that the latest row of a key
 	// wins. The sort comes after the SELECT list. The rows that wait in it then already have the
 	// columns of the output, and need no conversion if the query is edited.
-	l.orderFor(&s, r, "upsert-sorted", arrivalUseOfOutput(out))
+	use := arrivalUseOfOutput(out)
+	l.warnOfUpsertOrder(out, use)
+	l.sortFor(&s, r, "upsert-sorted", use)
 	l.warnOfAppends(out)
 	t := out.Target
 	if t != nil && t.Trial == connector.Blackhole {

@@ -6,6 +6,8 @@ type Update struct {
 	Set []Assignment
 	// If is empty without WHERE.
 	If string
+	// Commutes is true if the rows of a key lead to the same stored row in any order.
+	Commutes bool
 }
 
 // Assignment gives a column a value.

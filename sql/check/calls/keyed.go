@@ -87,7 +87,7 @@ func (c *call) onTimeOf(t *table) *expr.Expr {
 // retime returns the step that makes time the event time of t, or nil if none is needed. It reports
 // an error if that is not possible.
 func (c *call) retime(t *table, time *expr.Expr) *eventtime.Retime {
-	return eventtime.RetimeTo(time, c.BoundedTime(time, t.rows.Columns))
+	return eventtime.RetimeTo(time, c.BoundedTime(time, t.rows, t.rows.Columns))
 }
 
 // rowTime returns the column with the event time of a result. time is the column of on_time.

@@ -141,13 +141,23 @@ func (b *Builder) RefuseUngrouped(at syntax.Pos, w *eventtime.Window) {
 	b.Unsupported(at, kind+" without a group for each window", "apply GROUP BY window_start, window_end first")
 }
 
-// BoundedTime returns the timing of e. It reports an error unless that is known.
-func (b *Builder) BoundedTime(e *expr.Expr, inputs []relation.Column) eventtime.Timing {
+// RefuseTimeAfter reports that e cannot be an event time, because its rows come from a call that goes
+// by the wall clock.
+func (b *Builder) RefuseTimeAfter(call *relation.Call, e *expr.Expr) {
+	b.Errorf(e.Pos, "the rows have no event time after %s without on_time; add on_time to that call and use its "+
+		"column rowtime, or insert the rows into a topic first", call.Function)
+}
+
+// BoundedTime returns the timing of e, which reads the given columns of rows. It reports an error
+// unless that is known.
+func (b *Builder) BoundedTime(e *expr.Expr, rows *relation.Relation, inputs []relation.Column) eventtime.Timing {
 	t := relation.TimingOf(e, inputs)
 	switch {
 	case e.Has(expr.HasError):
 		return eventtime.Timing{}
 	case t.Known:
+	case rows.CallByWallClock() != nil:
+		b.RefuseTimeAfter(rows.CallByWallClock(), e)
 	case e.Column == "":
 		b.Errorf(e.Pos, "this is not the event time of a stream; use a column with a WATERMARK, "+
 			"a fixed interval from it, or GREATEST, LEAST or COALESCE of such times")

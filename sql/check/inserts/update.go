@@ -52,7 +52,7 @@ func checkUpdate(b *clause.Builder, s *syntax.Insert, t *tabledef.Table) *relati
 	}
 	w.checkTarget(s.Update.Target)
 
-	update := &relation.Update{Set: w.assignments(s.Update.Set)}
+	update := &relation.Update{Set: w.assignments(s.Update.Set), Commutes: w.commutes(s.Update.Set, s.Update.Where)}
 	if s.Update.Where != nil {
 		update.If = w.write(s.Update.Where)
 	}
@@ -122,7 +122,7 @@ func (w updateWriter) write(e *syntax.Expr) string {
 func (w updateWriter) column(e *syntax.Expr) string {
 	prefix, name := ":stored.", w.stored(e.Name)
 	switch {
-	case strings.EqualFold(e.Table.Text, "EXCLUDED"):
+	case isNewColumn(e):
 		prefix = ":"
 		w.Find("column", e.Name, w.columns)
 	case e.Table.Text != "" && syntax.MatchNames(e.Table, []string{w.table.Name}) == nil:

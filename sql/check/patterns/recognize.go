@@ -96,7 +96,7 @@ func (m *recognition) check(r, rows *relation.Relation, table string) bool {
 		Input: events, Tested: map[string]relation.MatchValue{}, Measured: map[string]relation.MatchValue{},
 		TTL: m.Session.TTL, Limit: m.def.Limit, Timeouts: m.def.Timeouts,
 	}
-	if !m.orderRows() {
+	if !m.orderRows(rows) {
 		return false
 	}
 	m.pattern()
@@ -113,7 +113,7 @@ func (m *recognition) check(r, rows *relation.Relation, table string) bool {
 }
 
 // orderRows checks ORDER BY, and reports whether it starts with a time.
-func (m *recognition) orderRows() bool {
+func (m *recognition) orderRows(rows *relation.Relation) bool {
 	first := m.def.By[0]
 	m.time = m.Bind(m.names, first.Expr)
 	if first.Descending {
@@ -133,7 +133,7 @@ func (m *recognition) orderRows() bool {
 		m.result.ThenBy = append(m.result.ThenBy, m.Terms(value, key)...)
 	}
 
-	t := m.BoundedTime(m.time, m.names.Columns)
+	t := m.BoundedTime(m.time, rows, m.names.Columns)
 	m.result.Retime = relation.RetimeColumns(m.names.Columns, m.time, t)
 	return t.Known
 }

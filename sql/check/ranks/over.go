@@ -180,6 +180,9 @@ func (p *overPlanner) add(e *expr.Expr, column relation.Column) *expr.Expr {
 	case p.whole.Updating:
 		return p.Refuse(e.Pos, "this OVER on rows that change",
 			"use it on a stream or after GROUP BY with a window, or use an aggregate with a RANGE of a stored column")
+	case i >= 0 && isOtherTime(p.whole.Columns[i]) && p.whole.CallByWallClock() != nil:
+		p.RefuseTimeAfter(p.whole.CallByWallClock(), e)
+		return expr.Invalid()
 	case i >= 0 && isOtherTime(p.whole.Columns[i]):
 		return p.Refuse(e.Pos, "OVER by a timestamp that is not the event time", "ORDER BY a column with a WATERMARK, "+
 			"in a view before any LEAD, subquery or join without time bounds")

@@ -37,7 +37,7 @@ func windowOf(b *clause.Builder, call *syntax.Window, in *clause.Input) *eventti
 	case in.Updating:
 		w.Timing = rowTime(b, by, in)
 	case !relation.IsProcTime(by, in.Names.Columns):
-		w.Timing = b.BoundedTime(by, slices.Concat(in.Names.Columns, in.Times)).ByValue()
+		w.Timing = b.BoundedTime(by, in.Relation, slices.Concat(in.Names.Columns, in.Times)).ByValue()
 	case !useKafkaTime(b, by.Pos, in):
 		return nil
 	}

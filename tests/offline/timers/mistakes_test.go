@@ -29,6 +29,9 @@ func TestMistakesInCalls(t *testing.T) {
 		"f(TABLE clicks ORDER BY ts, n)":         "add on_time",
 		"clicks WHERE f(n) > 0":                  "f takes a table",
 
+		"DELAY(TABLE clicks, DESCRIPTOR(due)) GROUP BY TUMBLE(due, INTERVAL '1' DAY)": "after DELAY without on_time",
+		"f((SELECT * FROM DELAY(TABLE clicks, DESCRIPTOR(due))), DESCRIPTOR(ts))":     "after DELAY without on_time",
+
 		"f(TABLE clicks) GROUP BY TUMBLE(PROCTIME(), INTERVAL '1' DAY)":  "a window after f without on_time",
 		"f(TABLE clicks ORDER BY due, DESCRIPTOR(ts))":                   "must start with ts",
 		"f(TABLE clicks, uid => 'a') x, f(TABLE clicks, uid => 'a') y":   "two calls have the uid 'a'",

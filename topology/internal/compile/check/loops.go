@@ -15,7 +15,9 @@ func (c *compilation) loops() {
 		// Driving has all streams that can cause a record of the sink, also through topics that the job
 		// writes. The table of a lookup is not among them.
 		returns := func(source string) bool { return c.graph.Driving(s.From)[source] }
-		c.refuseReaders("sinks."+s.Name+".topic", s.Topic, returns)
+		if !c.refuseInsert(s.From, s.Topic) {
+			c.refuseReaders("sinks."+s.Name+".topic", s.Topic, returns)
+		}
 		// A sink with topic_from lists the topics that it may write.
 		for _, listed := range (verb.Arg{Items: s.Routing}).Get("topics").Items {
 			c.refuseReaders("sinks."+s.Name+".topics", listed.Text, returns)
@@ -30,6 +32,25 @@ func (c *compilation) loops() {
 	for _, o := range c.spec.Operators {
 		c.refuseReaders("operators."+o.Name+".dead_letter", o.DeadLetter, every)
 	}
+}
+
+// refuseInsert is refuseReaders for the sink of a SQL script that reads the streams in from. The error
+// is at the query that closes the loop. It reports whether there is such an error.
+func (c *compilation) refuseInsert(from []string, topic string) bool {
+	for _, s := range c.spec.Sources {
+		if topic != s.Topic || topic == "" || c.spec.Places[s.Name] == "" {
+			continue
+		}
+		for _, query := range from {
+			if c.spec.Places[query] != "" && query != s.Name && c.graph.Driving([]string{query})[s.Name] {
+				c.fault("operators."+query, "this query writes topic %s, and its rows come from table %s, which reads "+
+					"that topic, so the job would feed itself; insert into a table with another topic",
+					topic, c.spec.Names.View(s.Name))
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // refuseReaders reports an error at path for each source that reads topic, if closesLoop is true

@@ -238,11 +238,22 @@ func (l *linter) expressions(list []written.NamedText, in *format.Shape, members
 	for i, e := range list {
 		l.constant(e.Name, strings.TrimSpace(e.Text), usages[i])
 		if usages[i].Clock {
-			l.warn(e.Name, "now() reads the wall clock, so a record gives a different result when it is "+
-				"processed again, as in a replay; use timestamp, the record's time in milliseconds; in SQL, "+
-				"replace NOW() or CURRENT_TIMESTAMP by a column TIMESTAMP_LTZ(3) METADATA FROM 'timestamp'")
+			l.clock(e)
 		}
 		l.hiddenFields(e.Name, usages[i], explicit, in, members)
+	}
+}
+
+// clock warns about an expression that reads the wall clock, for which SQL has many functions.
+func (l *linter) clock(e written.NamedText) {
+	const effect = " reads the wall clock, so a record gives a different result when it is processed again, " +
+		"as in a replay"
+	operator, _, _ := strings.Cut(strings.TrimPrefix(e.Name, "operators."), ".")
+	if strings.HasPrefix(e.Name, "operators.") && l.options.Generated != nil && l.options.Generated(operator) {
+		l.warn(e.Name, "this expression"+effect+
+			"; compute it from a column TIMESTAMP_LTZ(3) METADATA FROM 'timestamp' instead")
+	} else {
+		l.warn(e.Name, "now()"+effect+"; use timestamp, the record's time in milliseconds")
 	}
 }
 
