@@ -211,6 +211,7 @@ func buildStep(s *Subtask, i int, st topology.Step) (err error) {
 		Remote:     len(s.leaving) > 0,
 		Scans:      &s.scans,
 		Cutoffs:    s.opts.Cutoffs,
+		Verified:   s.opts.Verified,
 		Notices:    s.steps[i].notices,
 		Late:       func(r *record.Record, cause error) error { return s.reject(i, r, deadletter.LateError{Cause: cause}) },
 		Reject:     func(r *record.Record, cause error) error { return holdOrReject(s, i, r, cause) },

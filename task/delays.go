@@ -21,6 +21,9 @@ type Delay struct {
 	// the first checkpoint that has stored one of these records there.
 	Since record.CheckpointID `json:",omitempty"`
 	Step  int                 `json:",omitempty"`
+	// At has the steps at which any other work waits, as indexes in Plan.Steps. It serves messages, and
+	// stays in its process.
+	At []int `json:"-"`
 }
 
 // unfinished is the work that a barrier has left in the steps of a subtask.
@@ -84,10 +87,19 @@ func delaysOf(cp *checkpoint, plan *topology.Plan) (behind bool, delays []Delay)
 		targets = append(targets, b.target)
 	}
 	if len(targets) > 0 {
-		delays = append(delays, Delay{Topics: topicsBehind(plan, targets)})
+		delays = append(delays, Delay{Topics: topicsBehind(plan, targets), At: stepsAmong(targets)})
 	}
 	// Rows and errors that wait for a settled barrier (asksToSettle) are results to come too.
 	return len(delays) > 0 || len(cp.overtaken) > 0 || cp.asksToSettle, delays
+}
+
+func stepsAmong(targets []topology.Target) (steps []int) {
+	for _, t := range targets {
+		if t.Kind == topology.ToStep && !slices.Contains(steps, t.Index) {
+			steps = append(steps, t.Index)
+		}
+	}
+	return steps
 }
 
 // topicsBehind returns the output topics that records can reach from targets.

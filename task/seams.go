@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/internal/base/spill"
 	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/internal/contracts/cutoff"
+	"github.com/weirstream/weir/internal/contracts/verifying"
 	"github.com/weirstream/weir/internal/formats/deadletter"
 	"github.com/weirstream/weir/internal/remote/tracing"
 	"github.com/weirstream/weir/internal/report/clip"
@@ -399,6 +400,8 @@ type Options struct {
 	// Cutoffs tells where the input of each operator with windows is incomplete; see
 	// topology.Graph.Cutoffs. It may be nil.
 	Cutoffs cutoff.ByOperator
+	// Verified is nil except in the replay of weir verify.
+	Verified verifying.ByOperator
 	// Skipped, unless it is nil, reports whether an administrator has skipped the input record of r
 	// with --seek. Source omits such a record, but state may hold it already. The record is then
 	// dropped if its error would end the job.

@@ -25,6 +25,13 @@ type AppendUse struct {
 	JoinsStreams bool
 	// Volatile has the parts that come from the wall clock or from random values.
 	Volatile Volatile
+	// followsDelays is true if the records can depend on when delayed ones leave.
+	followsDelays bool
+}
+
+// LeavesOut reports whether the cause e cannot make the comparison of the topic find a difference.
+func (use *AppendUse) LeavesOut(e Exception) bool {
+	return e.IsVolatile() && !use.Volatile.Spreads || e.isDelay && !use.followsDelays
 }
 
 // AppendUseOf describes the records that the sinks of g append to a topic.
@@ -40,17 +47,13 @@ func AppendUseOf(g *Graph, topic string) (use AppendUse) {
 		}
 	}
 	upstream := inner.Feeding(streams)
-	use.Volatile = volatileOf(inner, topic, upstream)
+	use.Volatile, use.followsDelays = volatileOf(inner, topic, upstream).Volatile, followsDelays(inner, upstream)
 	use.ByLastRows = len(streams) == 1 && total != nil && !use.Volatile.Key
 
 	for i := range inner.Operators {
-		o := &inner.Operators[i]
-		if upstream[o.Name] && !(use.ByLastRows && o == total) && dependsOnArrival(o) {
-			use.Unordered = o.Name
+		if o := &inner.Operators[i]; upstream[o.Name] {
+			use.addOperator(o, total)
 		}
-		listsChanges := o.In.Table && !o.Out.Table && !o.Keyed
-		use.FromTables = use.FromTables || upstream[o.Name] && (o.Unpacks || listsChanges)
-		use.JoinsStreams = use.JoinsStreams || upstream[o.Name] && joinsStreams(o)
 	}
 	for i := range inner.Sources {
 		use.HasOwnTimes = use.HasOwnTimes || upstream[inner.Sources[i].Name] && inner.Sources[i].KeepsTimestamps
@@ -59,6 +62,17 @@ func AppendUseOf(g *Graph, topic string) (use AppendUse) {
 		use.FromTables, use.Unordered = true, tables[0]
 	}
 	return use
+}
+
+// addOperator notes an operator that feeds the topic. total is the result of runningTotalOf.
+func (use *AppendUse) addOperator(o, total *dag.OperatorNode) {
+	if (!use.ByLastRows || o != total) && dependsOnArrival(o) {
+		use.Unordered = o.Name
+	}
+	listsChanges := o.In.Table && !o.Out.Table && !o.Keyed
+	use.FromTables = use.FromTables || o.Unpacks || listsChanges
+	use.HasOwnTimes = use.HasOwnTimes || delaysByWallClock(o)
+	use.JoinsStreams = use.JoinsStreams || joinsStreams(o)
 }
 
 // joinsStreams reports whether o is a join in which the records of both sides cause results.

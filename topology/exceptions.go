@@ -30,6 +30,8 @@ type Exception struct {
 	// Source, unless it is empty, names a source that causes the exception only if it has several
 	// partitions. Only ReplayExceptions sets it.
 	Source string `json:"-"`
+	// isDelay is true if the cause is a delay by the wall clock.
+	isDelay bool
 }
 
 // IsLookup reports whether e is a lookup of the current row of a table. A replay may then join a
@@ -147,7 +149,10 @@ func (e *exceptions) unrepeatable(o *dag.OperatorNode, spec *OperatorSpec) {
 	path := "operators." + o.Name
 	e.addIf(spec.Arg("ttl_time").Text == "processing", "processing_time_ttl", path+".ttl_time",
 		"Keys expire by the wall clock. ttl_time: event expires them by event time instead.")
-	if n := o.Compiled.Traits.Nondeterminism; n != nil {
+	n := o.Compiled.Traits.Nondeterminism
+	if delaysByWallClock(o) {
+		*e = append(*e, Exception{Kind: n.Kind, Path: n.Cause.Path, Text: n.Text, isDelay: true})
+	} else if n != nil {
 		e.addIf(true, n.Kind, cmp.Or(n.Cause.Path, path), n.Text)
 	}
 	e.clock(path+".key", spec.Key)
@@ -162,5 +167,5 @@ func (e *exceptions) unrepeatable(o *dag.OperatorNode, spec *OperatorSpec) {
 // clock adds an exception if the expression at path reads the wall clock.
 func (e *exceptions) clock(path, source string) {
 	e.addIf(source != "" && expression.Lint(source).Clock, "now", path,
-		"now() reads the wall clock. Use a time from the record instead.")
+		"The expression reads the wall clock. Use a time from the record instead.")
 }

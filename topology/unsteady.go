@@ -16,14 +16,28 @@ import (
 type Unsteady struct {
 	// Columns come from a lookup, from the wall clock or from random values.
 	Columns []string
+	// Headers and Timestamp are true if a sink computes those from such values.
+	Headers, Timestamp bool
 	// OnlyVolatile is true if none comes from a lookup, and if their values affect no other part of a row.
 	OnlyVolatile bool
+}
+
+// Parts names the unsteady parts of a row for the user.
+func (u Unsteady) Parts() []string {
+	parts := slices.Clone(u.Columns)
+	if u.Headers {
+		parts = append(parts, "the headers")
+	}
+	if u.Timestamp {
+		parts = append(parts, "the timestamp")
+	}
+	return parts
 }
 
 // UnsteadyOf describes the rows that the sinks of g write to a topic.
 func UnsteadyOf(g *Graph, topic string) Unsteady {
 	inner, upstream := g.inner(), StreamsBefore(g, topic)
-	v := &volatility{byStream: map[string][]string{}}
+	v := newVolatility()
 	for i := range inner.Operators { // they are in topological order
 		if o := &inner.Operators[i]; upstream[o.Name] {
 			v.addOperator(o)
@@ -37,7 +51,10 @@ func UnsteadyOf(g *Graph, topic string) Unsteady {
 	}
 
 	volatile := volatileOf(inner, topic, upstream)
-	return Unsteady{Columns: v.Fields, OnlyVolatile: !volatile.Spreads && len(volatile.Fields) == len(v.Fields)}
+	return Unsteady{
+		Columns: v.Fields, Headers: v.Headers, Timestamp: v.timestamp,
+		OnlyVolatile: !volatile.Spreads && len(volatile.Fields) == len(v.Fields),
+	}
 }
 
 // lookedUpBy returns the result columns that o computes from the current rows of a table.

@@ -3,10 +3,12 @@ package topology
 import (
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/verbs/lookup"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -36,11 +38,36 @@ func isVolatileKind(kind string) bool {
 type volatility struct {
 	Volatile
 	byStream map[string][]string
+	// keys has the streams whose keys are volatile.
+	keys map[string]bool
+	// timestamp is true if a sink computes a volatile timestamp.
+	timestamp bool
+	// decided is a delay or a lookup for which a volatile value decides which results it has, or nil.
+	decided *dag.OperatorNode
+}
+
+func newVolatility() *volatility {
+	return &volatility{byStream: map[string][]string{}, keys: map[string]bool{}}
+}
+
+// WhyUnrepeatable returns why volatile values keep the results of a replay from being compared with
+// a topic, or "".
+func WhyUnrepeatable(g *Graph, topic string) string {
+	const cause = " from the clock or from random values, which a replay cannot repeat"
+	switch v := volatileOf(g.inner(), topic, StreamsBefore(g, topic)); {
+	case v.decided != nil && delaysByWallClock(v.decided):
+		return SubjectOf(g, v.decided.Name) + " holds records by a time or a key that comes" + cause
+	case v.decided != nil:
+		return SubjectOf(g, v.decided.Name) + " looks rows up by a key that comes" + cause
+	case v.Key && UseOf(g, topic).Upserts:
+		return "the keys of the rows come" + cause
+	}
+	return ""
 }
 
 // volatileOf describes the records of a topic. upstream has the streams that feed it.
-func volatileOf(g *dag.Graph, topic string, upstream map[string]bool) Volatile {
-	v := &volatility{byStream: map[string][]string{}}
+func volatileOf(g *dag.Graph, topic string, upstream map[string]bool) *volatility {
+	v := newVolatility()
 	for i := range g.Operators { // they are in topological order
 		if o := &g.Operators[i]; upstream[o.Name] {
 			v.addOperator(o)
@@ -51,7 +78,7 @@ func volatileOf(g *dag.Graph, topic string, upstream map[string]bool) Volatile {
 			v.addSink(k)
 		}
 	}
-	return v.Volatile
+	return v
 }
 
 func (v *volatility) addOperator(o *dag.OperatorNode) {
@@ -59,10 +86,7 @@ func (v *volatility) addOperator(o *dag.OperatorNode) {
 	for _, stream := range o.Inputs() {
 		in = dag.Union(in, v.byStream[stream])
 	}
-	for side := range len(o.InputsBySide()) {
-		key := o.KeyOf(side)
-		v.Spreads = v.Spreads || key != nil && isVolatile(key.Program, in)
-	}
+	v.addKeys(o, in)
 
 	var inOutputs []*expression.Program
 	for _, field := range o.Outputs {
@@ -70,10 +94,39 @@ func (v *volatility) addOperator(o *dag.OperatorNode) {
 	}
 	for _, x := range o.Expressions {
 		onlyFillsField := (o.Op == dag.Project || o.Op == dag.Join) && slices.Contains(inOutputs, x.Program)
-		v.Spreads = v.Spreads || !onlyFillsField && isVolatile(x.Program, in)
+		reads, readsKey := isVolatile(x.Program, in), v.keys[o.Name] && mayReadKey(x.Program)
+		v.Spreads = v.Spreads || !onlyFillsField && reads || readsKey
+		if (reads || readsKey) && (delaysByWallClock(o) || isLookupKey(o, x)) {
+			v.decided = o
+		}
 	}
 	v.byStream[o.Name] = v.resultsOf(o, in)
 }
+
+// addKeys notes whether o gets volatile keys. Unless it has state by key, it only passes them on.
+func (v *volatility) addKeys(o *dag.OperatorNode, in []string) {
+	for side, streams := range o.InputsBySide() {
+		hasOne := slices.ContainsFunc(streams, func(stream string) bool { return v.keys[stream] })
+		if key := o.KeyOf(side); key != nil {
+			hasOne = isVolatile(key.Program, in) || hasOne && mayReadKey(key.Program)
+		}
+		v.keys[o.Name] = v.keys[o.Name] || hasOne
+	}
+
+	v.Spreads = v.Spreads || v.keys[o.Name] && (o.Keyed || o.Rows != nil)
+	if v.keys[o.Name] && delaysByWallClock(o) {
+		v.decided = o
+	}
+}
+
+func isLookupKey(o *dag.OperatorNode, x dag.VerbExpression) bool {
+	return o.Verb == lookup.Name && strings.HasPrefix(x.Arg.Path, "operators."+o.Name+"."+lookup.Name+".by")
+}
+
+var keyWord = regexp.MustCompile(`(?i)\bkey\b`)
+
+// mayReadKey reports whether p, which may be nil, may read the key of its record.
+func mayReadKey(p *expression.Program) bool { return p != nil && keyWord.MatchString(p.Source()) }
 
 // resultsOf returns the volatile fields in the results of o, whose input has those in in.
 func (v *volatility) resultsOf(o *dag.OperatorNode, in []string) (out []string) {
@@ -112,9 +165,14 @@ func mayNest(o *dag.OperatorNode) bool {
 func (v *volatility) addSink(k *dag.SinkNode) {
 	for i, stream := range k.From {
 		in, fields := &k.Inputs[i], v.byStream[stream]
-		reads := func(p *expression.Program) bool { return isVolatile(p, fields) }
+		reads := func(p *expression.Program) bool { return isVolatile(p, fields) || v.keys[stream] && mayReadKey(p) }
 		v.Fields = dag.Union(v.Fields, fields)
-		v.Key = v.Key || in.Key != nil && reads(in.Key.Program)
+		if in.Key != nil {
+			v.Key = v.Key || reads(in.Key.Program)
+		} else {
+			v.Key = v.Key || v.keys[stream] && !k.Encoding.OmitsKey
+		}
+		v.timestamp = v.timestamp || reads(in.Attributes.TimestampProgram())
 		v.Headers = v.Headers || slices.ContainsFunc(in.Attributes.HeaderPrograms(), reads)
 		v.Spreads = v.Spreads || len(fields) > 0 && (in.Format != format.JSON || k.CSV != nil)
 	}

@@ -51,13 +51,16 @@ func (r *Rebuild) count(ctx context.Context, last *checkpoint.Manifest, progress
 	if err := r.decideAgain(ctx, progress); err != nil {
 		return err
 	}
+	if err := r.prepareOperators(ctx, &s, last); err != nil {
+		return err
+	}
 	appends, err := r.openAppendCheck(ctx, &s)
 	defer appends.close()
 	if err != nil {
 		return err
 	}
 	options := ahead.Options{
-		Settings: s, Catalog: r.job.Catalog, Request: r.request, Progress: progress,
+		Settings: s, Catalog: r.job.Catalog, Request: r.request, Progress: progress, Operators: r.operators,
 		DryRun: true, Verifies: r.options.Verify, Stable: r.stable, Unsettled: r.unsettledTopics(last),
 	}
 	appends.attach(ctx, &options)

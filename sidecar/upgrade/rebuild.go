@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/internal/base/sleep"
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/internal/contracts/verifying"
 	"github.com/weirstream/weir/internal/formats/tablestart"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/revision"
@@ -139,6 +140,8 @@ type Rebuild struct {
 	lateStays []Decision
 	// loss is nil unless this command has made a substitute for the last checkpoint.
 	loss *loss
+	// operators is nil until the replay of a verification begins.
+	operators verifying.ByOperator
 }
 
 // PlanRebuild checks that the job can be rebuilt with the pipeline in the settings, and finds the

@@ -95,7 +95,8 @@ func (r *Rebuild) callReason(operator string) string {
 func (r *Rebuild) keepUnverified() {
 	r.selection.Keep = nil
 	for _, topic := range r.sinkTopics() {
-		if !slices.Contains(r.options.Also, topic) || r.forbiddenCall(topic) != "" || r.isIncomparable(topic) {
+		isLeftOut := r.whyUnrepeatable(topic) != "" || r.forbiddenCall(topic) != "" || r.isIncomparable(topic)
+		if !slices.Contains(r.options.Also, topic) || isLeftOut {
 			r.selection.Keep = append(r.selection.Keep, topic)
 			delete(r.selection.Reasons, topic)
 		}
@@ -247,6 +248,9 @@ func isSettled(m *checkpoint.Manifest, topic string) bool {
 func (r *Rebuild) whyLeftOut(topic string) string {
 	if r.Uncounted != "" {
 		return r.Uncounted
+	}
+	if reason := r.whyUnrepeatable(topic); reason != "" {
+		return reason
 	}
 	if operator := r.forbiddenCall(topic); operator != "" {
 		return r.callReason(operator)

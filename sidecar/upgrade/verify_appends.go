@@ -192,10 +192,11 @@ func (c *appendCheck) close() {
 
 // steadyExceptions takes those out of the exceptions of a topic that its comparison leaves out.
 func (r *Rebuild) steadyExceptions(topic string, exceptions []topology.Exception) []topology.Exception {
-	if !r.isAppended(topic) || topology.AppendUseOf(r.job.Settings.Graph, topic).Volatile.Spreads {
+	if !r.isAppended(topic) {
 		return exceptions
 	}
-	return slices.DeleteFunc(slices.Clone(exceptions), topology.Exception.IsVolatile)
+	use := topology.AppendUseOf(r.job.Settings.Graph, topic)
+	return slices.DeleteFunc(slices.Clone(exceptions), use.LeavesOut)
 }
 
 // lateFaults returns the faults that a result on its way can cause in a topic, or nil for all.

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/contracts/cutoff"
+	"github.com/weirstream/weir/internal/contracts/verifying"
 	"github.com/weirstream/weir/internal/remote/tracing"
 	"github.com/weirstream/weir/internal/report/failing"
 	"github.com/weirstream/weir/internal/report/keyretry"
@@ -185,6 +186,8 @@ type Context struct {
 	NoRetries bool
 	// Replays is true while a rebuild or a rollback reads the input again.
 	Replays bool
+	// Verified is for the built-in verbs. It is nil except in the replay of weir verify.
+	Verified *verifying.Operator
 	// AllowedDelay is the delay of the watermarks for the records that weir rebuild --count-late has
 	// counted, or 0. Those can be so far out of order.
 	AllowedDelay time.Duration

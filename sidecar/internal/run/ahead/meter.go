@@ -1,7 +1,9 @@
 package ahead
 
 import (
+	"cmp"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
@@ -17,9 +19,13 @@ type meter struct {
 	offsets int64
 	// began is when the round started. told is when the last line was shown.
 	began, told time.Time
+	// awaited names the steps with unfinished work.
+	awaited []string
 }
 
-func newMeter(offsets int64, now time.Time) *meter { return &meter{offsets, now, now} }
+func newMeter(offsets int64, now time.Time) *meter {
+	return &meter{offsets: offsets, began: now, told: now}
+}
 
 // show emits a line about the progress r through the given callback, at most once per lineGap.
 func (m *meter) show(r *checkpoint.Repair, now time.Time, to func(string)) {
@@ -41,7 +47,9 @@ func (m *meter) describe(r *checkpoint.Repair, now time.Time) string {
 		}
 		return fmt.Sprintf("comparing with the outputs: %d offsets and %d keys are left", sum.Unread, sum.Pending)
 	case r.Remaining == 0:
-		return "the input is read; waiting for the windows, lookups and retries that are due"
+		return fmt.Sprintf("the input is read; waiting for %s; the replay has run for %s",
+			cmp.Or(strings.Join(m.awaited, " and "), "the windows, lookups and retries that are due"),
+			duration.Format(now.Sub(m.began).Round(time.Second)))
 	case read <= 0:
 		return fmt.Sprintf("0%% of %d input offsets", m.offsets)
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/internal/contracts/verifying"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
@@ -45,6 +46,8 @@ type Options struct {
 	DryRun bool
 	// Verifies makes Compare count only the rows that are certain to differ; see certain.go.
 	Verifies bool
+	// Operators is set only with Verifies.
+	Operators verifying.ByOperator
 	// Stable has, by topic, the spans that the outputs had before the job's checkpoint was read. It
 	// is set only with Verifies.
 	Stable map[string][]scan.Span
@@ -113,6 +116,7 @@ func (r *Replay) open(ctx context.Context, last *checkpoint.Manifest) (err error
 	r.env = worker.Env{
 		Settings: s, Writes: storeio.NewWrites(s), Metrics: admin.NewMetrics(), Status: status.NewTracker(s.Logger),
 		JobStatus: func() jobstatus.Status { return jobstatus.Status{} }, Bystander: r.outputs,
+		Verified: r.opts.Operators,
 	}
 	if r.env.Lease, err = statedir.TakeLease(s); err != nil {
 		return err

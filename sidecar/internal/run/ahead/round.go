@@ -23,6 +23,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/run/worker"
 	"github.com/weirstream/weir/sidecar/internal/state/repair"
 	"github.com/weirstream/weir/sidecar/internal/state/restore"
+	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -56,6 +57,8 @@ type round struct {
 		// damage has the records that the rounds so far have dropped as late. The job takes it over
 		// with the head start.
 		damage damage.List
+		// delays has the unfinished work in the latest report of each subtask.
+		delays map[int][]task.Delay
 	}
 }
 
@@ -68,7 +71,7 @@ func (r *Replay) run(ctx context.Context, at *restore.Point) (*checkpoint.Repair
 		tracker: repair.NewTracker(at.WrittenBefore, at.Repair),
 		late:    lasting.NewLateJudge(r.env.Settings.Graph, at.Repair, at.WrittenBefore),
 	}
-	n.mu.damage = at.Lasting.Damage
+	n.mu.damage, n.mu.delays = at.Lasting.Damage, map[int][]task.Delay{}
 	n.texts.Seeks = at.Seeks.Text()
 	defer n.worker.Close()
 	if err := n.deploy(ctx); err != nil {
@@ -133,7 +136,27 @@ func (n *round) report(ctx context.Context, r control.Report) error {
 	n.tracker.Report(&r)
 	n.marks.Add(int64(r.Checkpoint), r.Marks)
 	n.addLate(r.Late)
+	if r.Acknowledges() {
+		n.mu.Lock()
+		n.mu.delays[r.Subtask] = r.Delays
+		n.mu.Unlock()
+	}
 	return n.coordinator.Report(ctx, r.Report)
+}
+
+// awaited names the steps that had unfinished work at the latest checkpoint.
+func (n *round) awaited() (steps []string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for _, delays := range n.mu.delays {
+		for _, d := range delays {
+			for _, i := range d.At {
+				steps = append(steps, topology.SubjectOf(n.replay.env.Settings.Graph, n.at.Plan.Steps[i].Name))
+			}
+		}
+	}
+	slices.Sort(steps)
+	return slices.Compact(steps)
 }
 
 // addLate adds the late records of a report to the damage of the replay, and returns that.
@@ -158,6 +181,7 @@ func (n *round) watch(ctx context.Context) error {
 		advanced := latest > seen
 		seen = latest
 		if advanced {
+			shown.awaited = n.awaited()
 			shown.show(r, time.Now(), n.replay.opts.Progress)
 			if err := n.collect(ctx, record.CheckpointID(latest)); err != nil {
 				return err

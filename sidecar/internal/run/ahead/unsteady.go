@@ -54,7 +54,7 @@ func (r *Replay) unsteadyTopics(last *checkpoint.Manifest) map[string]*unsteadyT
 	g, topics := r.env.Settings.Graph, map[string]*unsteadyTopic{}
 	for _, name := range g.Outputs(nil) {
 		t := &unsteadyTopic{Unsteady: topology.UnsteadyOf(g, name), use: topology.UseOf(g, name)}
-		if t.use.Upserts && len(t.Columns) > 0 && hasOneQuery(last.Written.Query(name)) {
+		if t.use.Upserts && len(t.Parts()) > 0 && hasOneQuery(last.Written.Query(name)) {
 			t.decoder, t.sorted = decode.SchemasOf(nil, t.use.Values).NewDecoder(), spill.NewSorter(r.scratch.Dir())
 			topics[name] = t
 		}
@@ -124,7 +124,7 @@ func (r *Replay) compareUnsteady(
 		return err
 	})
 
-	columns := strings.Join(t.Columns, ", ")
+	columns := strings.Join(t.Parts(), ", ")
 	switch {
 	case steady == 0:
 	case t.OnlyVolatile:
@@ -206,10 +206,10 @@ func (t *unsteadyTopic) digestOf(ctx context.Context, r *record.Record) ([]byte,
 		return nil, nil
 	}
 
-	if t.use.Timestamp {
+	if t.use.Timestamp && !t.Timestamp {
 		content = binary.AppendVarint(content, r.Timestamp)
 	}
-	if t.use.Headers {
+	if t.use.Headers && !t.Headers {
 		for _, h := range r.Headers {
 			content = sized.AppendOptional(sized.Append(content, h.Key), h.Value)
 		}

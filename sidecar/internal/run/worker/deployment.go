@@ -320,7 +320,7 @@ func (dep *Deployment) addSubtask(ctx context.Context, i int) error {
 		StartingWatermarks: dep.deploy.StartingWatermarks, ReadAhead: dep.env.Settings.Buffers.ReadAhead,
 		Bounded: dep.env.Settings.Bounded, NoRetries: dep.env.Settings.Bounded,
 		Finite: dep.env.Settings.Until != "", Cutoffs: dep.deploy.Cutoffs, Sample: dep.samplerOf(i),
-		Keep: dep.keepInFlight, SpillDir: dep.env.Settings.State.Dir,
+		Keep: dep.keepInFlight, SpillDir: dep.env.Settings.State.Dir, Verified: dep.env.Verified,
 	})
 	if err == nil {
 		dep.noteMatchedJoins(i)

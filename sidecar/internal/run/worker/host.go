@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/broker/topiclimits"
+	"github.com/weirstream/weir/internal/contracts/verifying"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/testhook/failpoint"
 	"github.com/weirstream/weir/record"
@@ -44,6 +45,8 @@ type Env struct {
 	JobStatus func() jobstatus.Status
 	// Bystander is nil in the job itself.
 	Bystander Bystander
+	// Verified is nil except in the replay of weir verify.
+	Verified verifying.ByOperator
 }
 
 // Host creates the deployments of one process, one at a time.

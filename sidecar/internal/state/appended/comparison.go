@@ -342,9 +342,9 @@ func (c *Comparison) mayBeDeleted(r *record.Record) bool {
 	case c.use.HasOwnTimes:
 		return true
 	}
-	// Records from before a change of the keys may be in any partition.
+	// Records with random keys, and those from before a change of the keys, may be in any partition.
 	p, known := c.sink.PartitionOf(r.Key, len(c.written.Ends))
-	if !known || c.isRekeyed {
+	if !known || c.isRekeyed || c.use.Volatile.Key {
 		return r.Timestamp <= c.retention.deletedInAny
 	}
 	latest, isTrimmed := c.retention.deleted[p]

@@ -117,6 +117,13 @@ func (e Entries) CountWaiting(ctx context.Context, s *settings.Settings, step st
 	return records, err
 }
 
+// ReadDelayed visits the key and the time of each record that a stored step holds for the wall clock.
+func (e Entries) ReadDelayed(
+	ctx context.Context, s *settings.Settings, step string, visit func(key []byte, until int64),
+) error {
+	return e.readStep(ctx, s, step, func(entry verb.Entry) error { return topology.VisitDelayed(entry, visit) })
+}
+
 // readStep visits all entries of a stored step, which it restores in a scratch directory.
 func (e Entries) readStep(ctx context.Context, s *settings.Settings, step string, visit func(verb.Entry) error) error {
 	scratch, err := statedir.NewScratch(s)

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/contracts/cutoff"
+	"github.com/weirstream/weir/internal/contracts/verifying"
 	"github.com/weirstream/weir/internal/remote/tracing"
 	"github.com/weirstream/weir/internal/report/failing"
 	"github.com/weirstream/weir/internal/report/keyretry"
@@ -118,6 +119,8 @@ type OperatorContext struct {
 	Scans *scanshare.Table
 	// Cutoffs tells which windows have an incomplete input. It may be nil.
 	Cutoffs cutoff.ByOperator
+	// Verified is nil except in the replay of weir verify.
+	Verified verifying.ByOperator
 
 	// setup is set by Configure.
 	setup StepSetup

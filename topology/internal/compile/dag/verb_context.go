@@ -36,7 +36,7 @@ func (o *OperatorNode) Build(ctx OperatorContext) (verb.Operator, error) {
 	}
 	// The cutoff tells a verb with windows which of them may lack records, such as those that begin
 	// before the start of a source.
-	c.Cutoff = ctx.Cutoffs[o.Name]
+	c.Cutoff, c.Verified = ctx.Cutoffs[o.Name], ctx.Verified[o.Name]
 	// If o.Lends() is true, the stage Rows stores nothing, because the state of the top already has
 	// the rows. The top must then emit the old row of each change itself (ranked.go). moves.go
 	// explains MarksMoves, and replacements.go explains AwaitsReplacements.

@@ -118,6 +118,14 @@ func (a *Attributes) HeaderPrograms() (programs []*expression.Program) {
 // SetsTimestamp reports whether the step computes the timestamp. a may be nil.
 func (a *Attributes) SetsTimestamp() bool { return a != nil && a.timestamp != nil }
 
+// TimestampProgram returns the expression that computes the timestamp, or nil. a may be nil.
+func (a *Attributes) TimestampProgram() *expression.Program {
+	if a == nil {
+		return nil
+	}
+	return a.timestamp
+}
+
 // Does describes the step. Instances compare the text.
 func (a *Attributes) Does() string {
 	var parts []string

@@ -235,7 +235,9 @@ func (o *Operator) handle(stored []byte, it *queue.Item) (err error) {
 	o.stored.Key, o.stored.Group = c.Key, c.Group
 	if o.ringing { // see delayed.go
 		c.cause, c.order = &o.stored, nil
-		o.opts.Release(c, &o.stored)
+		if it.Time < o.ctx.Verified.HeldFrom(c.Key) {
+			o.opts.Release(c, &o.stored)
+		}
 		return nil
 	}
 	// An Ordered operator normally queues records by origin. wasSorted is true if this record was

@@ -24,6 +24,20 @@ func (c *Call) Delay(r *record.Record, at int64) error {
 	return o.alarms.PushParts(at, c.Group, c.Key, o.order, o.value, r.Value)
 }
 
+// VisitDelayed visits the key and the time of each record in a stored entry of DelayTable. It ignores
+// the entries of other tables.
+func VisitDelayed(e verb.Entry, visit func(key []byte, until int64)) error {
+	if e.Table != alarmTable {
+		return nil
+	}
+	items, err := queue.Items(e)
+	for i := 0; i < len(items) && err == nil; i++ {
+		key, _ := items[i].Parts()
+		visit(key, items[i].Time)
+	}
+	return err
+}
+
 // WithDelayed returns a migration that rewrites the records in QueueTable and in DelayTable.
 func (f Rewrite) WithDelayed() verb.Migration {
 	queued, delayed := f.Migration(nil), queue.NewRewriter(alarmTable, f.item)

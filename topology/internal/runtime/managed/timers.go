@@ -32,6 +32,7 @@ func (s *Store) changeTimers(e *invoke.Event, changes []invoke.Timer) error {
 	if len(changes) == 0 {
 		return nil
 	}
+	s.noteTimer()
 	earliest, chained := s.now, e.Timer != ""
 	if chained { // a timer that set itself for the same time would never end
 		earliest = e.Time + 1
@@ -52,6 +53,13 @@ func (s *Store) changeTimers(e *invoke.Event, changes []invoke.Timer) error {
 	slices.SortFunc(timers, func(a, b timer) int { return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.name, b.name)) })
 	s.entry.timers, s.timers = timers, s.entry.timers
 	return nil
+}
+
+// noteTimer tells weir verify of a timer on the wall clock, whose results its replay cannot repeat.
+func (s *Store) noteTimer() {
+	if !s.spec.Timed {
+		s.ctx.Verified.NoteTimer()
+	}
 }
 
 func checkTimer(t invoke.Timer) error {
@@ -101,6 +109,7 @@ func (s *Store) takeTimer(greatest int64, ended bool) (name string, at int64, ok
 		t := e.timers[0]
 		e.timers = slices.Delete(e.timers, 0, 1)
 		if !ended || !t.chained || t.at <= greatest {
+			s.noteTimer()
 			s.taken = t
 			return t.name, t.at, true
 		}

@@ -69,7 +69,11 @@ func NewFetcher(store Store, limits FetchLimits) *Fetcher {
 
 // New returns the operator of one subtask.
 func (f *Fetcher) New(ctx *verb.Context, e Enricher) (_ verb.Async, err error) {
-	o := &fetching{enricher: e, missRetry: f.retry}
+	o := &fetching{enricher: e}
+	// The job has waited for the rows already, so the replay of weir verify would wait in vain.
+	if ctx.Verified == nil {
+		o.missRetry = f.retry
+	}
 	o.Each = ctx.Each(verb.Func(o.arrive))
 	// The lanes are not keyed, so each entry of a request has exactly one event.
 	if o.dispatcher, err = newLanes(ctx, &f.settings, o, false); err != nil {

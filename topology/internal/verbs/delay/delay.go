@@ -112,7 +112,12 @@ func (h *byWallClock) Record(c *keyed.Call, r *record.Record) error {
 		return err
 	}
 	h.now = max(h.now, h.ctx.Now().UnixMilli())
-	return c.Delay(r, max(at, h.now))
+	// In the replay of weir verify, a record leaves only if it has left the job.
+	held := h.ctx.Verified.HeldFrom(c.Key)
+	if at >= held {
+		return nil
+	}
+	return c.Delay(r, min(max(at, h.now), held-1))
 }
 
 // Timer implements keyed.Handler. The verb sets no timers.
