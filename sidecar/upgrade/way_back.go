@@ -117,14 +117,21 @@ func (r *Rollback) changesFromFile(ctx context.Context) changeFilter {
 		if c.saved.Written != nil && slices.Contains(revisions, c.saved.Written.Revision) {
 			return true
 		}
-		g := topology.GraphFor(j.Settings.Graph, c.Blueprint())
-		unchanged, outputs := topology.UnchangedOutputs(g, c.Blueprint()), g.Outputs(nil)
-		differs := func(topic string) bool {
-			return !unchanged[topic] || !repair.HadOptions(g, topic, c.saved.Savepoint, r.last)
-		}
-		return !slices.ContainsFunc(outputs, differs) &&
-			!slices.ContainsFunc(c.outputs, func(t checkpoint.Topic) bool { return !unchanged[t.Topic] })
+		return r.hadSameQueries(&c)
 	}
+}
+
+// hadSameQueries reports whether the pipeline of c has the sinks of the given one, with the same queries.
+func (r *Rollback) hadSameQueries(c *candidate) bool {
+	before, err := topology.ParseBlueprint(c.Blueprint())
+	if err != nil {
+		return false
+	}
+	g := topology.GraphFor(r.job.Settings.Graph, c.Blueprint())
+	unchanged := topology.UnchangedOutputs(g, c.Blueprint())
+	return len(before.Sinks) == len(g.Sinks) && !slices.ContainsFunc(g.Sinks, func(k topology.SinkNode) bool {
+		return !unchanged[k.Topic] || !repair.HadOptions(g, k.Topic, c.saved.Savepoint, r.last)
+	})
 }
 
 // listChanges returns the newest changes that pass the filter and still have their savepoints. The list
