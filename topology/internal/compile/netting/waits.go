@@ -3,7 +3,6 @@ package netting
 import (
 	"slices"
 
-	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/verb"
@@ -86,12 +85,8 @@ func (o *operator) movesRows() bool {
 // followsKey reports whether the key of a row of stream determines the value of p. It looks through
 // maps and filters for columns that are made from the key.
 func followsKey(g *dag.Graph, stream string, p *expression.Program) bool {
-	e := p.SQL()
-	if e == nil {
-		return !slices.ContainsFunc(p.Names(), func(name string) bool { return name != dag.RecordKey })
-	}
-	return e.Repeatable() && !e.Contains(func(part *expr.Expr) bool {
-		return part.Op == expr.Part && part.Name != "KEY" || part.Op == expr.Field && !isKeyColumn(g, stream, part.Name)
+	return !slices.ContainsFunc(p.Names(), func(name string) bool {
+		return name != dag.RecordKey && (expression.Attribute(name) || !isKeyColumn(g, stream, name))
 	})
 }
 
