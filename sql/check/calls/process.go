@@ -131,9 +131,11 @@ func (p *process) alignKeys() {
 	}
 
 	for part := range first {
-		common, fits := first[part].Type, true
+		common := first[part].Type
 		for _, other := range p.partitions {
-			if common, fits = types.Common(common, other[part].Type); !fits {
+			var fits bool
+			common, fits = types.Common(common, other[part].Type)
+			if !fits {
 				p.Errorf(other[part].Pos, "%s is of type %s, and %s of %s is of type %s; use CAST in a view",
 					other[part].Column, other[part].Type, first[part].Column, p.tables[0].param, first[part].Type)
 				return

@@ -80,7 +80,7 @@ func TestANumberWithoutAColumnIsExactInACopyAndADoubleInAQuery(t *testing.T) {
 		got := startScript(t, "job.sql", in+out+"SET 'table.exec.state.ttl' = '0'; INSERT INTO `out` "+query+";").
 			run(input...).Output("out")
 		if len(got) == 0 || string(got[len(got)-1].Value) != want {
-			t.Errorf("%s gives %q, want %s last", query, got, want)
+			t.Errorf("%s gives %v, want %s last", query, got, want)
 		}
 	}
 }

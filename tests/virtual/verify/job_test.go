@@ -152,7 +152,8 @@ func describe(o *verification.Output) string {
 // tampered calls check while a topic shows changed records.
 func (j *job) tampered(topic string, change tamper.Change, check func()) {
 	j.t.Helper()
-	defer tamper.With(j.t, j.kafka, topic, change)()
+	restore := tamper.With(j.t, j.kafka, topic, change)
+	defer restore()
 	check()
 }
 

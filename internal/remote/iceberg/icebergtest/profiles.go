@@ -9,8 +9,10 @@ import (
 
 // The access keys of a Profile's bucket.
 const (
-	// VendedKey is the key that a catalog hands out, and OwnKey is the job's.
-	VendedKey, OwnKey = "vended", "own"
+	// VendedKey is the key that a catalog hands out.
+	VendedKey = "vended"
+	// OwnKey is the job's.
+	OwnKey = "own"
 )
 
 // Profiles returns imitations of the common catalogs. Each has the habits that its maker's source or

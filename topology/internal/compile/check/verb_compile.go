@@ -80,12 +80,8 @@ func (c *compilation) verb(path string, o written.OperatorSpec, node *dag.Operat
 	node.Compiled = v.definition.Compile(compiler)
 	node.In.Timed = node.In.Timed && !node.Compiled.IgnoresEventTime
 	merges := v.checkMerge(o)
-	// A verb with state needs the option key, with three exceptions. A merge and a broadcast join
-	// compute their own keys. A verb that handles each row of a table alone keeps the row's key.
-	perRow := len(node.Edits()) > 0 || node.Compiled.Async || node.Compiled.Traits.StoresResults
-	editsRows := node.In.Table && perRow // each row keeps its key
 	node.Keyed = node.Compiled.State != nil
-	if node.Keyed && o.Key == "" && !merges && !editsRows && !broadcasts(node) {
+	if o.Key == "" && !merges && needsKey(node) {
 		c.fault(path+".key", "is missing, expected the expression that %s is keyed by; key: key keeps the record's key",
 			node.Verb)
 	}
@@ -363,4 +359,13 @@ func (v *verbCompilation) anyOrigin(name string) *verb.Origin {
 		origin.Means += "; " + made + " = " + v.node.In.Made[made]
 	}
 	return origin
+}
+
+// needsKey reports whether an operator that is no merge must have the option key. A verb with state does,
+// with two exceptions. A broadcast join computes its own keys. A verb that handles each row of a table
+// alone keeps the row's key.
+func needsKey(node *dag.OperatorNode) bool {
+	perRow := len(node.Edits()) > 0 || node.Compiled.Async || node.Compiled.Traits.StoresResults
+	editsRows := node.In.Table && perRow
+	return node.Keyed && !editsRows && !broadcasts(node)
 }

@@ -103,7 +103,7 @@ func (s *apiStore) Fetch(ctx context.Context, encoded [][]byte) (answers [][]byt
 		}
 		answers = append(answers, r.answer)
 	}
-	return answers, nil
+	return answers, nil //nolint:nilerr // the next fetch begins with the key that has met the outage
 }
 
 // askAll returns the replies for the first keys, of which there is at least one unless ctx has ended.
