@@ -49,7 +49,7 @@ type Function struct {
 	// null.
 	check func(args []Arg) error
 	// specialize is optional; see Call.Specialize.
-	specialize func(constants []Arg) Special
+	specialize func(*Call) Special
 }
 
 // param is a parameter of a function.
@@ -73,13 +73,15 @@ func text(name string) param {
 	return param{name: name, kinds: []row.Kind{row.IsString}, want: "a string"}
 }
 
+// maxCompiled limits the bytes of an argument that is compiled, such as a pattern.
+const maxCompiled = 4096
+
 // compiled returns a parameter for a string that compile checks and converts.
 func compiled[T any](name string, compile func(string) (T, error)) param {
-	const maxBytes = 4096
 	p := text(name)
 	p.prepare = func(v row.Value) (any, error) {
-		if len(v.Text()) > maxBytes {
-			return nil, fmt.Errorf("it has %d bytes, expected at most %d", len(v.Text()), maxBytes)
+		if len(v.Text()) > maxCompiled {
+			return nil, fmt.Errorf("it has %d bytes, expected at most %d", len(v.Text()), maxCompiled)
 		}
 		return compile(string(v.Text()))
 	}

@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/topology/internal/eval/regex"
 	"github.com/weirstream/weir/topology/row"
 )
 
@@ -18,14 +19,16 @@ const maxMatches, maxGroups = 100_000, 100
 // regexParam returns the parameter for a pattern. In all functions of this file, args[0] is the
 // text and args[1] is the pattern. args[2], if there is one, is the group or the replacement.
 func regexParam() param {
-	return compiled("pattern", func(source string) (*pattern, error) {
+	return compiled("pattern", func(source string) (*regex.Pattern, error) {
 		re, err := CompileRegexp(source)
 		if err != nil {
 			return nil, err
 		}
-		return newPattern(re), nil
+		return regex.New(re), nil
 	})
 }
+
+func patternOf(args []Arg) *regex.Pattern { return args[1].prepared.(*regex.Pattern) }
 
 // CompileRegexp compiles a user's pattern, and limits its groups. The caller limits its length.
 func CompileRegexp(source string) (*regexp.Regexp, error) {
@@ -50,7 +53,7 @@ func groupParam() param {
 
 // groupIndex returns the index of the group with the given name or number, or -1. A number must
 // have its plain spelling: as in regexp.Expand, 01 is a name.
-func groupIndex(re *pattern, name string) int {
+func groupIndex(re *regexp.Regexp, name string) int {
 	if n, err := strconv.Atoi(name); err == nil && n >= 0 && n <= re.NumSubexp() && strconv.Itoa(n) == name {
 		return n
 	}
@@ -60,7 +63,7 @@ func groupIndex(re *pattern, name string) int {
 // groupOf returns the group that a call extracts. The default is group 1, or the whole match (group
 // 0) if the pattern has no groups.
 func groupOf(args []Arg) (int, error) {
-	re := args[1].prepared.(*pattern)
+	re := patternOf(args).Regexp
 	if len(args) < 3 {
 		return min(re.NumSubexp(), 1), nil
 	}
@@ -96,13 +99,8 @@ func regexExtract(args []Arg) (row.Value, error) {
 	if err != nil {
 		return row.Value{}, err
 	}
-	re := args[1].prepared.(*pattern)
-	// Skip the start of the text in which no match can begin. Without ok, there is no match at all.
-	text, ok := re.searched(args[0].Text())
-	if !ok {
-		return row.Value{}, nil
-	}
-	return submatch(text, re.FindSubmatchIndex(text), group), nil
+	text := args[0].Text()
+	return submatch(text, patternOf(args).Find(text), group), nil
 }
 
 // submatch returns the text of a group, and null if nothing matched or the group did not take part
@@ -115,8 +113,8 @@ func submatch(text []byte, match []int, group int) row.Value {
 }
 
 // Matches returns the positions of all matches and their groups, unless there are too many.
-func Matches(re *regexp.Regexp, text []byte) ([][]int, error) {
-	matches := re.FindAllSubmatchIndex(text, maxMatches+1)
+func Matches(p *regex.Pattern, text []byte) ([][]int, error) {
+	matches := p.FindAll(text, maxMatches+1)
 	if len(matches) > maxMatches {
 		return nil, fmt.Errorf("the pattern matches more than %d times", maxMatches)
 	}
@@ -124,7 +122,7 @@ func Matches(re *regexp.Regexp, text []byte) ([][]int, error) {
 }
 
 func allMatches(args []Arg) ([][]int, error) {
-	matches, err := Matches(args[1].prepared.(*pattern).Regexp, args[0].Text())
+	matches, err := Matches(patternOf(args), args[0].Text())
 	return matches, inArgument(0, err)
 }
 
@@ -172,7 +170,7 @@ var reference = regexp.MustCompile(`\$(?:\$|\{([\pL\p{Nd}_]+)\}|([\pL\p{Nd}_]+))
 // checkReplacement refuses a reference to an unknown group, which would be replaced by nothing.
 func checkReplacement(args []Arg) error {
 	for _, m := range reference.FindAllSubmatch(args[2].Text(), -1) {
-		if name := string(m[1]) + string(m[2]); name != "" && groupIndex(args[1].prepared.(*pattern), name) < 0 {
+		if name := string(m[1]) + string(m[2]); name != "" && groupIndex(patternOf(args).Regexp, name) < 0 {
 			return inArgument(2, fmt.Errorf("the pattern has no group %s; write $$ for a dollar sign, "+
 				"and in a pipeline file $${1}x for group 1 before a letter", quote([]byte(name))))
 		}
@@ -183,17 +181,22 @@ func checkReplacement(args []Arg) error {
 // regexReplace replaces each match. A reference such as $1 can add as many bytes as the whole match
 // has, so the size of the result is checked before each expansion.
 func regexReplace(args []Arg) (row.Value, error) {
-	re, text, replacement := args[1].prepared.(*pattern), args[0].Text(), args[2].Text()
+	re, text, replacement := patternOf(args).Regexp, args[0].Text(), args[2].Text()
 	matches, err := allMatches(args)
-	if err != nil {
-		return row.Value{}, err
+	if len(matches) == 0 {
+		return args[0].Value, err
 	}
 	out, from, references := make([]byte, 0, len(text)), 0, bytes.Count(replacement, []byte("$"))
 	for _, match := range matches {
 		if len(out)+references*(match[1]-match[0]) > MaxResult {
 			return row.Value{}, errTooLarge
 		}
-		out, from = re.Expand(append(out, text[from:match[0]]...), replacement, text, match), match[1]
+		out, from = append(out, text[from:match[0]]...), match[1]
+		if references == 0 {
+			out = append(out, replacement...)
+		} else {
+			out = re.Expand(out, replacement, text, match)
+		}
 	}
 	return row.OfText(append(out, text[from:]...)), nil
 }

@@ -6,37 +6,39 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/eval/regex"
 	"github.com/weirstream/weir/topology/row"
 )
 
-// Special is a cheaper form of a call, which takes only the first argument. It reports false for a
-// value that needs Apply. It belongs to one goroutine, and never overwrites an earlier result.
-type Special func(first row.Value) (row.Value, bool)
+// Special is a cheaper form of a call. It reports false for arguments that need Apply. It belongs to
+// one goroutine, and never overwrites an earlier result.
+type Special func(args []row.Value) (row.Value, bool)
 
-// Specialize returns the cheaper form of the call. It returns nil unless the function has such a
-// form, and all arguments but the first are constants. c.constants has null for an argument that is
-// not a constant.
+// Specialize returns the cheaper form of the call, or nil if it has none.
 func (c *Call) Specialize() Special {
-	if c.specialize == nil || slices.ContainsFunc(c.constants[1:], Arg.IsNull) {
+	if c.specialize == nil {
 		return nil
 	}
-	return c.specialize(c.constants)
+	return c.specialize(c)
 }
 
 // formatByPeriod is a faster formatTime for a constant pattern and zone. A pattern such as %Y-%m-%d
 // gives one text for a whole day, so the last result is reused for times in the same period. It
 // returns nil for a pattern with fractions of a second. Only an int from 0 to record.MaxTime takes
-// this path.
-func formatByPeriod(constants []Arg) Special {
-	format, zone := constants[1].prepared.(*timeFormat), preparedOr(constants, 2, time.UTC)
+// this path. It reads only the first argument.
+func formatByPeriod(c *Call) Special {
+	if slices.ContainsFunc(c.constants[1:], Arg.IsNull) {
+		return nil
+	}
+	format, zone := c.constants[1].prepared.(*timeFormat), preparedOr(c.constants, 2, time.UTC)
 	size := format.period().Milliseconds()
 	if size == 0 {
 		return nil
 	}
 	var from, to int64
 	var last row.Value
-	return func(v row.Value) (row.Value, bool) {
-		ms := v.Int()
+	return func(args []row.Value) (row.Value, bool) {
+		v, ms := args[0], args[0].Int()
 		if v.Kind() != row.IsInt || ms < 0 || ms > record.MaxTime {
 			return v, false
 		}
@@ -83,46 +85,29 @@ func (f *timeFormat) period() time.Duration {
 	return 0
 }
 
-// extractByMatcher is a faster regexExtract for the simple patterns that a matcher supports. It
-// returns nil for the others.
-func extractByMatcher(constants []Arg) Special {
-	re := constants[1].prepared.(*pattern)
-	group, _ := groupOf(constants) // Bind has checked it
-	m := newMatcher(re.String(), group)
-	if m == nil {
-		return nil
-	}
-	return func(v row.Value) (row.Value, bool) {
-		if v.Kind() != row.IsString || len(v.Text()) > MaxResult {
-			return v, false
+// withCachedPatterns is the cheaper form of a function whose second argument is a regular
+// expression. It takes that from a regex.Cache, whose patterns search faster, and need not be
+// compiled for each record.
+func withCachedPatterns(c *Call) Special {
+	patterns, args := regex.NewCache(CompileRegexp), make([]Arg, len(c.constants))
+	return func(values []row.Value) (row.Value, bool) {
+		for i, v := range values {
+			if !c.params[i].accepts(v.Kind()) {
+				return v, false
+			}
+			args[i].Value = v
 		}
-		text, ok := re.searched(v.Text())
-		if !ok {
-			return row.Value{}, true
+		source := values[1].Text()
+		if len(source) > maxCompiled {
+			return row.Value{}, false
 		}
-		return m.extract(text)
-	}
-}
+		pattern, err := patterns.Get(source)
+		if err != nil {
+			return row.Value{}, false
+		}
 
-// replaceByMatcher is a faster regexReplace for the simple patterns that a matcher supports, and a
-// short replacement without references to groups, such as $1.
-func replaceByMatcher(constants []Arg) Special {
-	const sharedBytes = 4 << 10 // results share an allocation
-	m, literal := newMatcher(constants[1].prepared.(*pattern).String(), 0), constants[2].Text()
-	if m == nil || len(literal) > maxSimplePattern || slices.Contains(literal, '$') {
-		return nil
-	}
-
-	var free []byte
-	return func(v row.Value) (row.Value, bool) {
-		if v.Kind() != row.IsString || len(v.Text()) > matcherBudget {
-			return v, false
-		}
-		if cap(free) <= len(v.Text()) {
-			free = make([]byte, 0, sharedBytes)
-		}
-		text, ok := m.appendReplaced(free, v.Text(), literal)
-		free = text[len(text):]
-		return row.OfText(text), ok
+		args[1].prepared = pattern
+		v, err := c.apply(args)
+		return v, err == nil && len(v.Text()) <= MaxResult
 	}
 }

@@ -2,6 +2,7 @@ package function
 
 import (
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -22,7 +23,7 @@ func specialChecker(t *testing.T, name string, constants ...row.Value) func(row.
 	}
 	special := call.Specialize()
 	return func(v row.Value) bool {
-		got, ok := special(v)
+		got, ok := special(append([]row.Value{v}, constants...))
 		if want, err := call.Apply(append([]Arg{{Value: v}}, call.constants[1:]...)); ok && (err != nil || got != want) {
 			t.Fatalf("%s(%v, %v) gives %v, want %v, %v", name, v, constants, got, want, err)
 		}
@@ -53,42 +54,47 @@ func TestRememberedPeriodsEndWithTheirText(t *testing.T) {
 	}
 }
 
-func TestMatcherAgreesWithRegexp(t *testing.T) {
-	random, taken, replaced := rand.New(rand.NewPCG(1, 2)), 0, 0
-	join := func(parts []string, most int) (text string) {
+// The cheaper form must take exactly the calls that have a result, and arguments that are not null.
+func TestCachedPatternsAgreeWithApply(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	join := func(parts []string, most int) row.Value {
+		text := ""
 		for range random.IntN(most + 1) {
 			text += parts[random.IntN(len(parts))]
 		}
-		return text
+		return row.OfString(text)
 	}
-	parts := strings.Fields(`a b ab & ^ $ . | (&|^) ([^&]*) (a|ab)? ([ab]+) .* (.{1,2}) \w*? (?i:A) (b*) ((a)|b) ` +
-		`[^é] (|a) \b (?m:$) a+ (?i:a)+ (?s:.) [\s"]`)
-	for range 1500 {
-		check := specialChecker(t, "regexExtract", row.OfString(join(parts, 4)), row.OfInt(random.Int64N(3)))
-		replace := specialChecker(t, "regexReplace", row.OfString(join(parts, 3)), row.OfString(join(parts, 1)))
-		for range 20 {
-			text := row.OfString(join(strings.Split("aaaaabbbbb&&&Aé\n\"", ""), 9))
-			if check(text) {
-				taken++
+	parts := strings.Fields(`a b & ^ $ . | ( (&|^) ([^&]*) (a|ab)? (?P<x>[ab]+) \w*? (?i:A) ((a)|b) [^é] (|a) \b`)
+	odd := []row.Value{{}, row.OfInt(1), row.OfBool(true), row.OfString(strings.Repeat("a", maxCompiled+1))}
+	groups := []row.Value{row.OfInt(0), row.OfInt(1), row.OfInt(2), row.OfString("x")}
+	replacements := []row.Value{row.OfString(""), row.OfString("-"), row.OfString("<$1$$${x}>")}
+
+	for name, thirds := range map[string][]row.Value{
+		"regexExtract": groups, "regexExtractAll": groups, "regexReplace": replacements, "regexSplit": nil,
+	} {
+		call, err := Find(name).Bind(make([]Operand, 2+min(len(thirds), 1)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		special := call.Specialize()
+		for i := range 3000 {
+			values := []row.Value{join(strings.Split("aaabbb&&Aé\n\"\xff", ""), 9), join(parts, 3)}
+			if thirds != nil {
+				values = append(values, thirds[random.IntN(len(thirds))])
 			}
-			if replace(text) {
-				replaced++
+			if i%10 == 0 {
+				values[random.IntN(len(values))] = odd[random.IntN(len(odd))]
+			}
+
+			var args []Arg
+			for _, v := range values {
+				args = append(args, Arg{Value: v})
+			}
+			want, err := call.Apply(args)
+			got, ok := special(values)
+			if ok != (err == nil && !slices.ContainsFunc(values, row.Value.IsNull)) || ok && got != want {
+				t.Fatalf("%s%v gives %v, %v; want %v, %v", name, values, got, ok, want, err)
 			}
 		}
 	}
-	if min(taken, replaced) < 3000 {
-		t.Errorf("the matcher took only %d texts to extract from, and %d to replace in", taken, replaced)
-	}
-	if specialChecker(t, "regexExtract", row.OfString(`.*.*.*.*.*[bc]`))(row.OfString(strings.Repeat("a", 500))) {
-		t.Error("the matcher did not give up")
-	}
-}
-
-func FuzzMatcher(f *testing.F) {
-	f.Add(`(&|^)id=([^&]*)`, "a=1&id=2&b", uint8(2))
-	f.Add(`^(\d{2,3})-?(a|bc)?.+$`, "123-bcd", uint8(1))
-	f.Fuzz(func(t *testing.T, pattern, text string, group uint8) {
-		specialChecker(t, "regexExtract", row.OfString(pattern), row.OfInt(int64(group%3)))(row.OfString(text))
-		specialChecker(t, "regexReplace", row.OfString(pattern), row.OfString("-"))(row.OfString(text))
-	})
 }

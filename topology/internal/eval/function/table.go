@@ -69,22 +69,23 @@ func texts() Group {
 		"each backslash. A `group` is a number or a name. The default is group 1, " +
 		"or the whole match if there are no groups.", []Function{{
 		Name: "regexExtract", params: extracting, Result: String, apply: regexExtract,
-		specialize: extractByMatcher, check: withConstants(checkGroup),
+		specialize: withCachedPatterns, check: withConstants(checkGroup),
 		Doc: "A group of the first match, or null", Example: `regexExtract("ann@example.com", "@(.+)")`,
 		Gives: `"example.com"`,
 	}, {
 		Name: "regexExtractAll", params: extracting, Result: Strings, apply: regexExtractAll,
-		check: withConstants(checkGroup),
-		Doc:   "That group of every match", Example: `regexExtractAll("#a and #b", "#(\\w+)")`, Gives: `["a","b"]`,
+		specialize: withCachedPatterns, check: withConstants(checkGroup),
+		Doc: "That group of every match", Example: `regexExtractAll("#a and #b", "#(\\w+)")`, Gives: `["a","b"]`,
 	}, {
 		Name: "regexReplace", params: []param{text("text"), regexParam(), text("replacement")}, Result: String,
-		apply: regexReplace, specialize: replaceByMatcher,
+		apply: regexReplace, specialize: withCachedPatterns,
 		check:   withConstants(checkReplacement),
 		Doc:     "The text with every match replaced. `$1` and `$name` are groups, and `$$` is a dollar sign",
 		Example: `regexReplace("4111111111111234", "^.*(.{4})$", "****$1")`, Gives: `"****1234"`,
 	}, {
 		Name: "regexSplit", params: []param{text("text"), regexParam()}, Result: Strings, apply: regexSplit,
-		Doc: "The parts between the matches", Example: `regexSplit("a, b;c", "[,;] *")`, Gives: `["a","b","c"]`,
+		specialize: withCachedPatterns,
+		Doc:        "The parts between the matches", Example: `regexSplit("a, b;c", "[,;] *")`, Gives: `["a","b","c"]`,
 	}, {
 		Name: "sprintf", params: []param{compiled("format", compileTemplate), optional(repeated(anything("value")))},
 		Result: String, apply: sprintf,

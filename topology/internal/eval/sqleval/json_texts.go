@@ -2,7 +2,6 @@ package sqleval
 
 import (
 	"bytes"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -58,25 +57,10 @@ func asJSON(v []row.Value) (row.Value, error) {
 	if follow(v[0]) == nil {
 		return null, errors.New("the argument of JSON is not valid JSON; test it with IS JSON")
 	}
+	if bytes.HasPrefix(v[0].Text(), []byte("\ufeff")) {
+		return null, errors.New("the argument of JSON starts with a byte order mark; remove it with REPLACE")
+	}
 	return sortedJSON(v[0].Text())
-}
-
-// sortedJSON returns a document without spaces, and with the members of each object sorted.
-func sortedJSON(text []byte) (row.Value, error) {
-	decoder := json.NewDecoder(bytes.NewReader(text))
-	decoder.UseNumber()
-	var document any
-	if err := decoder.Decode(&document); err != nil {
-		return null, err
-	}
-
-	var sorted bytes.Buffer
-	encoder := json.NewEncoder(&sorted)
-	encoder.SetEscapeHTML(false)
-	if err := encoder.Encode(document); err != nil {
-		return null, err
-	}
-	return limited(bytes.TrimSpace(sorted.Bytes()))
 }
 
 // jsonString is JSON_STRING(value), the JSON text of any value. Times and bytes are written as a

@@ -23,12 +23,15 @@ type layout struct {
 	members []*layout
 	// names and leads are set for a ROW. A lead is the text before a field's value, such as ,"id":.
 	names, leads []string
+	// changesWhenWritten is true if the type has a time or bytes, at any depth; see written.
+	changesWhenWritten bool
 }
 
 func layoutOf(t types.Type) *layout {
-	l, separator := &layout{Type: t}, byte('{')
+	l, separator := &layout{Type: t, changesWhenWritten: t.IsTemporal() || t.Kind == types.Bytes}, byte('{')
 	for _, m := range t.Members() {
-		l.members = append(l.members, layoutOf(m.Type))
+		inner := layoutOf(m.Type)
+		l.members, l.changesWhenWritten = append(l.members, inner), l.changesWhenWritten || inner.changesWhenWritten
 		if t.Kind == types.Struct {
 			l.names = append(l.names, m.Name)
 			l.leads = append(l.leads, string(lazyjson.AppendQuoted([]byte{separator}, []byte(m.Name)))+":")

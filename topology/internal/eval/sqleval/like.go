@@ -1,121 +1,185 @@
 package sqleval
 
 import (
-	"cmp"
+	"bytes"
 	"errors"
-	"fmt"
-	"regexp"
-	"strings"
+	"slices"
+	"unicode"
 	"unicode/utf8"
 
 	"github.com/weirstream/weir/sql/expr"
-	"github.com/weirstream/weir/topology/internal/eval/function"
 	"github.com/weirstream/weir/topology/row"
 )
 
-// This file implements LIKE, ILIKE and SIMILAR TO by translating their patterns to regular
-// expressions.
+// This file implements LIKE and ILIKE. It reads the pattern while it matches, so a pattern that
+// differs from record to record costs no more than a literal.
+//
+// % matches any characters and _ matches one, including a line break. The character after the escape
+// character matches only itself. Each byte that is not UTF-8 counts as the character U+FFFD. A piece
+// is a part of the pattern between two % signs, or between one and an end of the pattern.
 
-// maxPattern limits the bytes of a pattern, also that of a regular expression.
-const maxPattern = 4 << 10
-
-// like builds LIKE, ILIKE and SIMILAR TO. The arguments are the text, the pattern and an optional
-// escape character. A pattern that is not a literal is compiled again for each record.
-func like(e *expr.Expr, args []Eval) (_ Eval, err error) {
-	escape := ""
-	if len(args) > 2 {
-		escape = e.Args[2].Name
-		if utf8.RuneCountInString(escape) != 1 {
-			return nil, errors.New("ESCAPE takes exactly one character")
-		}
+// like builds LIKE and ILIKE. The arguments are the text, the pattern and an optional escape
+// character.
+func like(e *expr.Expr, args []Eval) (Eval, error) {
+	escape, err := escapeOf(e)
+	if err != nil {
+		return nil, err
 	}
-	var constant *regexp.Regexp
+	w := wildcards{escape: noEscape, anyCase: e.Name == "ILIKE"}
+	if escape != "" && utf8.ValidString(escape) {
+		w.escape, _ = utf8.DecodeRuneInString(escape)
+	}
+
 	if e.Args[1].Op == expr.Literal {
-		constant, err = compileWildcards(e.Name, e.Args[1].Name, escape)
+		err = w.check(e, []byte(e.Args[1].Name))
 	}
 	return call(args, true, func(v []row.Value) (row.Value, error) {
-		if constant != nil {
-			return row.OfBool(constant.Match(v[0].Text())), nil
+		if err := w.check(e, v[1].Text()); err != nil {
+			return null, err
 		}
-		pattern, err := compileWildcards(e.Name, string(v[1].Text()), escape)
-		return row.OfBool(err == nil && pattern.Match(v[0].Text())), err
+		return row.OfBool(w.match(v[0].Text(), v[1].Text())), nil
 	}), err
 }
 
-func compileWildcards(operator, pattern, escape string) (*regexp.Regexp, error) {
+// escapeOf returns the escape character of a call, or "" if it has none.
+func escapeOf(e *expr.Expr) (string, error) {
+	if len(e.Args) <= 2 {
+		return "", nil
+	}
+	if utf8.RuneCountInString(e.Args[2].Name) != 1 {
+		return "", errors.New("ESCAPE takes exactly one character")
+	}
+	return e.Args[2].Name, nil
+}
+
+// wildcards has the rules by which a call reads its patterns.
+type wildcards struct {
+	escape  rune
+	anyCase bool
+}
+
+// These values are no characters. The method next returns the last three.
+const (
+	noEscape rune = -1 - iota
+	anyCharacter
+	endOfPiece
+	loneEscape
+)
+
+// next returns the first element of a pattern, and its size in bytes. The size of endOfPiece is 1
+// for a %, and 0 at the end of the pattern.
+func (w wildcards) next(pattern []byte) (element rune, size int) {
+	r, size := utf8.DecodeRune(pattern)
+	switch {
+	case size == 0:
+		return endOfPiece, 0
+	case r == w.escape && size == len(pattern):
+		return loneEscape, size
+	case r == w.escape:
+		escaped, more := utf8.DecodeRune(pattern[size:])
+		return escaped, size + more
+	case r == '%':
+		return endOfPiece, size
+	case r == '_':
+		return anyCharacter, size
+	}
+	return r, size
+}
+
+// check returns an error if the call e cannot take the pattern.
+func (w wildcards) check(e *expr.Expr, pattern []byte) error {
 	if len(pattern) > maxPattern {
-		return nil, fmt.Errorf("the pattern of %s is longer than 4KiB", operator)
+		return patternTooLong(e)
 	}
-	if operator == "SIMILAR TO" {
-		return compileSimilar(pattern, escape)
-	}
-	return compileLike(pattern, escape, operator == "ILIKE")
-}
-
-// compileLike translates a pattern of LIKE to a regular expression for the whole text. % matches
-// any characters and _ matches one, including a line break. The character after escape matches only
-// itself. escape is empty if the call has none.
-func compileLike(pattern, escape string, anyCase bool) (*regexp.Regexp, error) {
-	var b strings.Builder
-	if anyCase {
-		b.WriteString("(?i)")
-	}
-	escaped := false
-	for _, r := range pattern {
-		switch c := string(r); {
-		case !escaped && c == escape:
-			escaped = true
-		case !escaped && r == '%':
-			b.WriteString(".*")
-		case !escaped && r == '_':
-			b.WriteString(".")
-		default:
-			b.WriteString(regexp.QuoteMeta(c))
-			escaped = false
+	for w.escape != noEscape && len(pattern) > 0 {
+		element, size := w.next(pattern)
+		if element == loneEscape {
+			return errors.New("the pattern of LIKE ends with its escape character; double that character")
 		}
+		pattern = pattern[size:]
 	}
-	if escaped {
-		return nil, errors.New("the pattern of LIKE ends with its escape character; double that character")
-	}
-	return regexp.Compile("(?s)^" + b.String() + "$")
+	return nil
 }
 
-// similarPiece matches a named class or one character.
-var similarPiece = regexp.MustCompile(`(?s)\[:[A-Za-z]+:\]|.`)
-
-// similarMeanings has the pieces of SIMILAR TO that a regular expression writes differently. As in
-// Flink, a dot is not among them, so it matches any character.
-var similarMeanings = map[string]string{
-	"%": "(?s:.*)", "_": "(?s:.)", `\`: `\\`, "$": `\$`,
-	"[:ALPHA:]": "[:alpha:]", "[:ALNUM:]": "[:alnum:]", "[:DIGIT:]": "[:digit:]",
-	"[:UPPER:]": "[:upper:]", "[:LOWER:]": "[:lower:]",
-	"[:SPACE:]": " ", "[:space:]": " ", "[:WHITESPACE:]": `\s`, "[:whitespace:]": `\s`,
+// match reports whether the whole text fits a checked pattern. A piece matches a fixed number of
+// characters, so its first occurrence leaves the most room for the later pieces.
+func (w wildcards) match(text, pattern []byte) bool {
+	text, pattern, ok := w.cutPiece(text, pattern)
+	for ok && len(pattern) > 0 {
+		text, pattern, ok = w.findPiece(text, pattern[len("%"):])
+	}
+	return ok && len(text) == 0
 }
 
-// compileSimilar translates a pattern of SIMILAR TO to a regular expression for the whole text.
-// Inside brackets, % and _ are ordinary characters.
-func compileSimilar(pattern, escape string) (*regexp.Regexp, error) {
-	var source strings.Builder
-	var escaped, inClass bool
-	for _, piece := range similarPiece.FindAllString(pattern, -1) {
-		switch {
-		case !escaped && piece == escape:
-			escaped = true
-		case escaped, inClass && (piece == "%" || piece == "_"):
-			source.WriteString(strings.ReplaceAll(regexp.QuoteMeta(piece), "-", `\-`))
-			escaped = false
-		default:
-			source.WriteString(cmp.Or(similarMeanings[piece], piece))
-			inClass = piece == "[" || inClass && piece != "]"
+// cutPiece reports whether text starts with the first piece of pattern, and returns the rest of both.
+func (w wildcards) cutPiece(text, pattern []byte) (textAfter, patternAfter []byte, ok bool) {
+	for {
+		want, wantSize := w.next(pattern)
+		if want == endOfPiece {
+			return text, pattern, true
 		}
+		r, size := utf8.DecodeRune(text)
+		if size == 0 || r != want && want != anyCharacter && !(w.anyCase && isOtherCase(r, want)) {
+			return nil, nil, false
+		}
+		text, pattern = text[size:], pattern[wantSize:]
 	}
-	if escaped {
-		return nil, errors.New("the pattern of SIMILAR TO ends with its escape character; double that character")
+}
+
+// findPiece is cutPiece for a piece that may start anywhere. The last piece must end the text.
+func (w wildcards) findPiece(text, pattern []byte) (textAfter, patternAfter []byte, ok bool) {
+	if len(pattern) == 0 {
+		return nil, nil, true
 	}
 
-	// The parentheses that anchor the pattern would hide a mistake such as a)(b.
-	if _, err := function.CompileRegexp(source.String()); err != nil {
-		return nil, fmt.Errorf("the pattern of SIMILAR TO: %w", err)
+	first, _ := w.next(pattern)
+	cases := append(make([]rune, 0, 4), first)
+	for other := unicode.SimpleFold(first); w.anyCase && other != first; other = unicode.SimpleFold(other) {
+		cases = append(cases, other)
 	}
-	return regexp.Compile("^(?:" + source.String() + ")$")
+	for {
+		if first >= 0 {
+			text = skipTo(text, cases)
+		}
+		textAfter, patternAfter, ok = w.cutPiece(text, pattern)
+		if ok && (len(patternAfter) > 0 || len(textAfter) == 0) {
+			return textAfter, patternAfter, true
+		}
+		if len(text) == 0 {
+			return nil, nil, false
+		}
+		_, size := utf8.DecodeRune(text)
+		text = text[size:]
+	}
+}
+
+// skipTo returns text from the first of the given characters on, or nothing if it has none of them.
+func skipTo(text []byte, characters []rune) []byte {
+	if len(characters) == 1 {
+		if at := bytes.IndexRune(text, characters[0]); at >= 0 {
+			return text[at:]
+		}
+		return nil
+	}
+
+	for len(text) > 0 {
+		r, size := utf8.DecodeRune(text)
+		if slices.Contains(characters, r) {
+			break
+		}
+		text = text[size:]
+	}
+	return text
+}
+
+// isOtherCase reports whether two different characters are equal under Unicode's simple case folding.
+func isOtherCase(a, b rune) bool {
+	if a|b < utf8.RuneSelf {
+		return a^b == 'a'-'A' && unicode.IsLetter(a)
+	}
+	other := unicode.SimpleFold(a)
+	for other != a && other != b {
+		other = unicode.SimpleFold(other)
+	}
+	return other == b
 }

@@ -2,8 +2,8 @@ package sqleval
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
-	"maps"
 	"slices"
 
 	"github.com/weirstream/weir/internal/facts/types"
@@ -58,7 +58,7 @@ func (c *composer) value() (row.Value, error) {
 	if c.isObject {
 		brackets = "{}"
 	}
-	if c.text == nil {
+	if len(c.text) == 0 {
 		return row.FromJSON([]byte(brackets))
 	}
 	c.text[0] = brackets[0]
@@ -113,8 +113,17 @@ func (r fieldReader) visit(object []byte, f func(i int, text []byte) error) erro
 	return nil
 }
 
+// bufferFor returns an empty text for a composer, which usually has room for the values.
+func bufferFor(values []row.Value) []byte {
+	size := 0
+	for _, v := range values {
+		size += len(v.Text()) + 8
+	}
+	return make([]byte, 0, min(size, maxNested))
+}
+
 func array(values []row.Value) (row.Value, error) {
-	var c composer
+	c := composer{text: bufferFor(values)}
 	for _, v := range values {
 		c.add("", v)
 	}
@@ -123,7 +132,7 @@ func array(values []row.Value) (row.Value, error) {
 
 // namedRow builds a ROW from alternating names and values, and keeps their order.
 func namedRow(pairs []row.Value) (row.Value, error) {
-	c := composer{isObject: true, text: slices.Grow([]byte(nil), 16*len(pairs))}
+	c := composer{isObject: true, text: bufferFor(pairs)}
 	for pair := range slices.Chunk(pairs, 2) {
 		c.add(string(pair[0].Text()), pair[1])
 	}
@@ -132,16 +141,19 @@ func namedRow(pairs []row.Value) (row.Value, error) {
 
 // mapping builds a MAP from alternating string keys and values. The last value of a key wins.
 func mapping(pairs []row.Value) (row.Value, error) {
-	values := map[string]row.Value{}
-	for pair := range slices.Chunk(pairs, 2) {
-		if pair[0].IsNull() {
+	keys := make([]int, 0, 16)
+	for i := 0; i < len(pairs); i += 2 {
+		if pairs[i].IsNull() {
 			return null, errors.New("a key is null; give it a value with COALESCE")
 		}
-		values[string(pair[0].Text())] = pair[1]
+		keys = append(keys, i)
 	}
-	c := composer{isObject: true}
-	for _, key := range slices.Sorted(maps.Keys(values)) {
-		c.add(key, values[key])
+	slices.SortFunc(keys, func(i, j int) int { return cmp.Or(bytes.Compare(pairs[i].Text(), pairs[j].Text()), j-i) })
+	keys = slices.CompactFunc(keys, func(i, j int) bool { return bytes.Equal(pairs[i].Text(), pairs[j].Text()) })
+
+	c := composer{isObject: true, text: bufferFor(pairs)}
+	for _, i := range keys {
+		c.add(string(pairs[i].Text()), pairs[i+1])
 	}
 	return c.value()
 }
@@ -218,7 +230,7 @@ func document(e *expr.Expr, args []Eval) (Eval, error) {
 		})
 	}
 	return call(args, false, func(v []row.Value) (row.Value, error) {
-		var kept []row.Value
+		kept := v[1:1] // it overwrites only entries that the loop has passed
 		for entry := range slices.Chunk(v[1:], width) {
 			if v[0].Bool() || !entry[width-1].IsNull() {
 				kept = append(kept, entry...)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/topology/internal/eval/function"
+	"github.com/weirstream/weir/topology/internal/eval/regex"
 	"github.com/weirstream/weir/topology/row"
 )
 
@@ -19,16 +20,21 @@ var regexps = map[string]builder{
 	"REGEXP_EXTRACT_ALL": searching(extractAll), "STR_TO_MAP": stringToMap,
 }
 
-// patternArgument returns the regular expression among the arguments of a call.
-type patternArgument func(v []row.Value) (*regexp.Regexp, error)
+// maxPattern limits the bytes of a regular expression, and of a pattern of LIKE.
+const maxPattern = 4 << 10
 
-// patternAt returns the pattern in argument i of the call e. It compiles a literal once, and any
-// other argument for each record. If the call has no argument i, the pattern is the text in the
-// parameter named otherwise.
-func patternAt(e *expr.Expr, i int, otherwise string) (patternArgument, error) {
-	compile := func(source string) (*regexp.Regexp, error) {
+func patternTooLong(e *expr.Expr) error {
+	return fmt.Errorf("the pattern of %s is longer than 4KiB", e.Name)
+}
+
+// patternCompiler compiles a pattern of one call.
+type patternCompiler func(source string) (*regexp.Regexp, error)
+
+// regexpCompiler returns the compiler for a call that takes regular expressions.
+func regexpCompiler(e *expr.Expr) patternCompiler {
+	return func(source string) (*regexp.Regexp, error) {
 		if len(source) > maxPattern {
-			return nil, fmt.Errorf("the pattern of %s is longer than 4KiB", e.Name)
+			return nil, patternTooLong(e)
 		}
 		re, err := function.CompileRegexp(source)
 		if err != nil {
@@ -36,7 +42,15 @@ func patternAt(e *expr.Expr, i int, otherwise string) (patternArgument, error) {
 		}
 		return re, nil
 	}
+}
 
+// patternArgument returns the regular expression among the arguments of a call.
+type patternArgument func(v []row.Value) (*regexp.Regexp, error)
+
+// patternAt returns the pattern in argument i of the call e. It compiles a literal once, and any
+// other argument for each record. If the call has no argument i, the pattern is the text in the
+// parameter named otherwise.
+func (compile patternCompiler) patternAt(e *expr.Expr, i int, otherwise string) (patternArgument, error) {
 	source := otherwise
 	if i < len(e.Args) {
 		if e.Args[i].Op != expr.Literal {
@@ -48,18 +62,27 @@ func patternAt(e *expr.Expr, i int, otherwise string) (patternArgument, error) {
 	return func([]row.Value) (*regexp.Regexp, error) { return re, nil }, err
 }
 
-// searching builds a function whose second argument is a pattern.
-func searching(search func(*regexp.Regexp, []row.Value) (row.Value, error)) builder {
-	return func(e *expr.Expr, args []Eval) (Eval, error) {
-		pattern, err := patternAt(e, 1, "")
-		return call(args, true, func(v []row.Value) (row.Value, error) {
-			re, err := pattern(v)
-			if err != nil {
-				return null, err
-			}
-			return search(re, v)
-		}), err
-	}
+// search computes a function whose first argument is a text, and whose second is the pattern p.
+type search func(p *regex.Pattern, v []row.Value) (row.Value, error)
+
+// searching builds a function whose second argument is a regular expression.
+func searching(f search) builder {
+	return func(e *expr.Expr, args []Eval) (Eval, error) { return regexpCompiler(e).build(e, args, f) }
+}
+
+func (compile patternCompiler) build(e *expr.Expr, args []Eval, f search) (Eval, error) {
+	pattern, err := compile.patternAt(e, 1, "")
+	return call(args, true, func(v []row.Value) (row.Value, error) {
+		re, err := pattern(v)
+		if err != nil {
+			return null, err
+		}
+		return f(&regex.Pattern{Regexp: re}, v)
+	}), err
+}
+
+func hasMatch(p *regex.Pattern, v []row.Value) (row.Value, error) {
+	return row.OfBool(p.Match(v[0].Text())), nil
 }
 
 // submatch returns the text that a capture group has matched. It returns null if the group did not
@@ -72,15 +95,15 @@ func submatch(text []byte, match []int, group int) row.Value {
 }
 
 // countMatches is REGEXP_COUNT(text, pattern).
-func countMatches(re *regexp.Regexp, v []row.Value) (row.Value, error) {
-	matches, err := function.Matches(re, v[0].Text())
+func countMatches(p *regex.Pattern, v []row.Value) (row.Value, error) {
+	matches, err := function.Matches(p, v[0].Text())
 	return row.OfInt(int64(len(matches))), err
 }
 
 // matchPosition is REGEXP_INSTR(text, pattern). It gives the position of the first match in
 // characters from 1, or 0 if there is none.
-func matchPosition(re *regexp.Regexp, v []row.Value) (row.Value, error) {
-	if match := re.FindIndex(v[0].Text()); match != nil {
+func matchPosition(p *regex.Pattern, v []row.Value) (row.Value, error) {
+	if match := p.Find(v[0].Text()); match != nil {
 		return row.OfInt(length(v[0].Text()[:match[0]]) + 1), nil
 	}
 	return zero, nil
@@ -88,13 +111,13 @@ func matchPosition(re *regexp.Regexp, v []row.Value) (row.Value, error) {
 
 // extractAll is REGEXP_EXTRACT_ALL(text, pattern, group). The default group is 1. A group that the
 // pattern lacks gives null.
-func extractAll(re *regexp.Regexp, v []row.Value) (row.Value, error) {
+func extractAll(p *regex.Pattern, v []row.Value) (row.Value, error) {
 	group := intOr(v, 2, 1)
-	if group < 0 || group > int64(re.NumSubexp()) {
+	if group < 0 || group > int64(p.Regexp.NumSubexp()) {
 		return null, nil
 	}
 
-	matches, err := function.Matches(re, v[0].Text())
+	matches, err := function.Matches(p, v[0].Text())
 	parts := composer{err: err}
 	for _, match := range matches {
 		parts.add("", submatch(v[0].Text(), match, int(group)))
@@ -104,8 +127,8 @@ func extractAll(re *regexp.Regexp, v []row.Value) (row.Value, error) {
 
 // stringToMap builds STR_TO_MAP(text, betweenPairs, afterKey), whose separators are patterns.
 func stringToMap(e *expr.Expr, args []Eval) (Eval, error) {
-	outer, outerErr := patternAt(e, 1, ",")
-	inner, innerErr := patternAt(e, 2, "=")
+	outer, outerErr := regexpCompiler(e).patternAt(e, 1, ",")
+	inner, innerErr := regexpCompiler(e).patternAt(e, 2, "=")
 	return call(args, true, func(v []row.Value) (row.Value, error) {
 		betweenPairs, err := outer(v)
 		if err != nil {

@@ -117,13 +117,13 @@ func (w *rewriter) array(text []byte, from, to *layout) error {
 		w.text = append(w.text, ',')
 		return err
 	})
-	w.closeWith(']')
+	w.text = closed(w.text, ']')
 	return err
 }
 
-// closeWith appends a bracket in place of the comma after the last member.
-func (w *rewriter) closeWith(bracket byte) {
-	w.text = append(bytes.TrimSuffix(w.text, []byte(",")), bracket)
+// closed appends a bracket in place of the comma after the last member.
+func closed(text []byte, bracket byte) []byte {
+	return append(bytes.TrimSuffix(text, []byte(",")), bracket)
 }
 
 // mapping appends a MAP, sorted by key. If a key occurs several times, its last value wins. JSON
@@ -150,7 +150,7 @@ func (w *rewriter) mapping(text []byte, from, to *layout) error {
 			w.text = append(w.text, ',')
 		}
 	}
-	w.closeWith('}')
+	w.text = closed(w.text, '}')
 	w.entries = w.entries[:base]
 	return err
 }

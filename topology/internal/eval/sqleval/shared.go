@@ -100,12 +100,19 @@ func regexpMatches(e *expr.Expr, args []Eval) (Eval, error) {
 	}), err
 }
 
-// regexpReplace builds REGEXP_REPLACE(text, pattern, replacement). The replacement is literal text,
-// so each $ is doubled to keep regexReplace from reading it as a group.
+// regexpReplace builds REGEXP_REPLACE(text, pattern, replacement). The replacement is literal text.
 func regexpReplace(e *expr.Expr, args []Eval) (Eval, error) {
 	operands := operandsOf(e, args)
 	operands[2] = operand{eval: then(args[2], func(v row.Value) (row.Value, error) {
-		return row.OfText(bytes.ReplaceAll(v.Text(), []byte("$"), []byte("$$"))), nil
+		return withoutReferences(v), nil
 	})}
 	return delegate("regexReplace", operands...)
+}
+
+// withoutReferences doubles each $ in a replacement, so that regexReplace does not read it as a group.
+func withoutReferences(v row.Value) row.Value {
+	if bytes.IndexByte(v.Text(), '$') < 0 {
+		return v
+	}
+	return row.OfText(bytes.ReplaceAll(v.Text(), []byte("$"), []byte("$$")))
 }

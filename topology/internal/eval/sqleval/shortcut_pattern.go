@@ -2,16 +2,20 @@ package sqleval
 
 import (
 	"bytes"
+	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/facts/types"
+	"github.com/weirstream/weir/topology/internal/eval/function"
+	"github.com/weirstream/weir/topology/internal/eval/regex"
 	fast "github.com/weirstream/weir/topology/internal/eval/typed"
 	"github.com/weirstream/weir/topology/row"
 )
 
-// This file has the shortcuts of the fast path for LIKE and for regular expressions with a constant
-// pattern; see shortcuts.go. A shortcut handles the usual values, and leaves all others to
-// s.general. The shortcuts for regular expressions use function.Call.Specialize, which returns a
-// faster implementation for some constant arguments, called the cheaper form.
+// This file has the shortcuts of the fast path for LIKE and for regular expressions; see
+// shortcuts.go. A shortcut handles the usual values, and leaves all others to s.general. Each one
+// for a regular expression takes its patterns from a regex.Cache, which the general path cannot do,
+// because several goroutines share its evaluators.
 
 // like is the shortcut for LIKE with a literal pattern whose only wildcard is %, and without
 // ESCAPE. It compares bytes, so it also leaves a pattern with the replacement character U+FFFD to
@@ -44,27 +48,62 @@ func hasPieces(text []byte, pieces [][]byte) bool {
 	return ok && bytes.HasSuffix(text, pieces[last])
 }
 
+// regexpExtract is the shortcut for REGEXP_EXTRACT and REGEXP_SUBSTR. The default group is 0.
 func (s site) regexpExtract() fast.Instruction {
-	return s.specialize("regexExtract", extractOperands(s.e, make([]Eval, len(s.args))))
+	operands := extractOperands(s.e, make([]Eval, len(s.args)))
+	s.args = append(slices.Clip(s.args), &fast.Register{Value: zero})[:len(operands)]
+	return s.specialize("regexExtract", operands)
 }
 
-// regexpReplace is the shortcut for REGEXP_REPLACE. The general path doubles each $ in the
-// replacement to keep it literal. That is not needed here, because a replacement with a $ has no
-// cheaper form, and so takes the general path.
+// regexpReplace is the shortcut for REGEXP_REPLACE.
 func (s site) regexpReplace() fast.Instruction {
-	return s.specialize("regexReplace", operandsOf(s.e, make([]Eval, len(s.args))))
+	replacement, escaped := s.args[2], new(fast.Register)
+	s.args = []*fast.Register{s.args[0], s.args[1], escaped}
+	replace := s.specialize("regexReplace", make([]operand, len(s.args)))
+	return func() bool {
+		escaped.Value = withoutReferences(replacement.Value)
+		return replace()
+	}
 }
 
-// regexpMatches is the shortcut for REGEXP(text, pattern), which is true if regexExtract finds a
-// match.
-func (s site) regexpMatches() fast.Instruction {
-	extract := specialOf("regexExtract", extractOperands(s.e, make([]Eval, len(s.args))))
-	if extract == nil {
+// sharedSearch is the shortcut for the functions that have the same name in pipeline files. The
+// general path converts a time or bytes before it passes them on.
+func (s site) sharedSearch() fast.Instruction {
+	if last := s.e.Args[len(s.args)-1].Type; last.Kind != types.String && !last.IsInteger() {
 		return s.general
 	}
+	return s.specialize(s.e.Name, operandsOf(s.e, make([]Eval, len(s.args))))
+}
+
+// regexpMatches is the shortcut for REGEXP(text, pattern). The general path limits the size of the
+// match, so it gets each text that could exceed that limit.
+func (s site) regexpMatches() fast.Instruction {
+	x, matches := s.args[0], searchAs(hasMatch)(s)
 	return func() bool {
-		match, ok := extract(s.args[0].Value)
-		s.out.Value = row.OfBool(!match.IsNull())
-		return ok || s.general()
+		if len(x.Value.Text()) > function.MaxResult {
+			return s.general()
+		}
+		return matches()
+	}
+}
+
+func (s site) similar() fast.Instruction { return s.search(similarCompiler(s.e), hasMatch) }
+
+// searchAs returns the shortcut for a function whose second argument is a regular expression.
+func searchAs(f search) shortcut {
+	return func(s site) fast.Instruction { return s.search(regexpCompiler(s.e), f) }
+}
+
+func (s site) search(compile patternCompiler, f search) fast.Instruction {
+	patterns, v := regex.NewCache(compile), make([]row.Value, len(s.args))
+	return func() bool {
+		for i, x := range s.args {
+			if x.Value.IsNull() {
+				return s.general()
+			}
+			v[i] = x.Value
+		}
+		pattern, err := patterns.Get(v[1].Text())
+		return err == nil && s.out.Set(f(pattern, v)) || s.general()
 	}
 }

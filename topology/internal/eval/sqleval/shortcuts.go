@@ -10,7 +10,6 @@ import (
 	"github.com/weirstream/weir/sql/expr"
 	"github.com/weirstream/weir/topology/internal/eval/decimal"
 	"github.com/weirstream/weir/topology/internal/eval/digits"
-	"github.com/weirstream/weir/topology/internal/eval/function"
 	"github.com/weirstream/weir/topology/internal/eval/intmath"
 	fast "github.com/weirstream/weir/topology/internal/eval/typed"
 	"github.com/weirstream/weir/topology/row"
@@ -49,10 +48,14 @@ var shortcuts = map[string]shortcut{
 	"NOT": site.not, "IS TRUE": site.isTrue, "IS NULL": site.isNull, "BETWEEN": site.between, "IN": site.in,
 	"TO_TIMESTAMP_LTZ": site.fromMillis, "DATE_FORMAT": site.formatTime, "JSON_TIME": site.jsonTime,
 	"ROW": site.compose, "NAMED_ROW": site.compose, "KEY_OBJECT": site.keyObject, "SPLIT": site.split,
-	"SPLIT_INDEX": site.splitIndex, "REGEXP_EXTRACT": site.regexpExtract, "CONCAT": site.concat,
+	"SPLIT_INDEX": site.splitIndex, "CONCAT": site.concat,
 	"LOWER": textAs((*fast.Register).SetLower), "UPPER": textAs((*fast.Register).SetUpper),
-	"LIKE": site.like, "REGEXP": site.regexpMatches, "REGEXP_REPLACE": site.regexpReplace,
 	"FROM_UNIXTIME": site.formatSeconds,
+
+	"LIKE": site.like, "SIMILAR TO": site.similar, "REGEXP": site.regexpMatches,
+	"REGEXP_EXTRACT": site.regexpExtract, "REGEXP_SUBSTR": site.regexpExtract, "REGEXP_REPLACE": site.regexpReplace,
+	"REGEXP_COUNT": searchAs(countMatches), "REGEXP_INSTR": searchAs(matchPosition),
+	"REGEXP_EXTRACT_ALL": searchAs(extractAll), "regexExtract": site.sharedSearch, "regexReplace": site.sharedSearch,
 }
 
 // shortcutOf returns the shortcut for a call or a cast, or nil if it has none. The casts with one
@@ -287,29 +290,15 @@ func (s site) formatSeconds() fast.Instruction {
 	}
 }
 
-// specialOf returns a cheaper form of the named function of package function, which takes only the
-// first argument. The other operands must be constants. It returns nil if there is no such form for
-// them.
-func specialOf(name string, operands []operand) function.Special {
+// specialize returns an instruction that applies the cheaper form of the named function of package
+// function to s.args. It falls back on the general evaluator if that form is missing, or refuses the
+// values.
+func (s site) specialize(name string, operands []operand) fast.Instruction {
 	bound, err := bind(name, operands)
 	if err != nil {
-		return nil
-	}
-	return bound.Specialize()
-}
-
-// specialize returns an instruction that applies the cheaper form of the named function to the
-// first argument. It falls back on the general evaluator if that form is missing, or refuses the
-// value.
-func (s site) specialize(name string, operands []operand) fast.Instruction {
-	special := specialOf(name, operands)
-	if special == nil {
 		return s.general
 	}
-	return func() (ok bool) {
-		s.out.Value, ok = special(s.args[0].Value)
-		return ok || s.general()
-	}
+	return fast.Specialized(bound, s.out, s.args, s.general)
 }
 
 // compose handles ROW, which gives a JSON array, and NAMED_ROW, which gives a JSON object. The

@@ -24,7 +24,7 @@ var texts = map[string]builder{
 	"TRIM": trim(bytes.Trim), "LTRIM": trim(bytes.TrimLeft), "RTRIM": trim(bytes.TrimRight),
 	"SUBSTRING": plain(substring), "LEFT": plain(left), "RIGHT": plain(right), "LPAD": pad(true), "RPAD": pad(false),
 	"REPLACE": plain(replace), "POSITION": plain(position), "SPLIT_INDEX": plain(splitIndex),
-	"LIKE": like, "ILIKE": like, "SIMILAR TO": like,
+	"LIKE": like, "ILIKE": like, "SIMILAR TO": similar,
 }
 
 var errTooLong = errors.New("the string would be longer than 16MiB")

@@ -296,6 +296,9 @@ func jsonTime(e *expr.Expr) body {
 
 // written returns v with its times and bytes as text. separator stands between date and hour.
 func (l *layout) written(v row.Value, separator []byte) (row.Value, error) {
+	if l.IsNested() && !l.changesWhenWritten && v.Kind() == row.IsJSON && l.isNormal(v.Text()) {
+		return v, nil
+	}
 	return l.change(v, l, func(v row.Value, t, _ types.Type) (row.Value, error) { return written(v, t, separator) })
 }
 

@@ -19,8 +19,7 @@ import (
 // (Code.Machine), only a function that gives a bool, an int or a string has an instruction. For
 // any other, library returns nil, and the machine evaluates the expression.
 //
-// Some functions have a cheaper form for calls whose arguments after the first are constants
-// (Specialize). The instruction tries that form first.
+// Some calls have a cheaper form (Specialize). The instruction tries that form first.
 func (c *compiler) library(bound *function.Call, operands []*Register) *Register {
 	if c.Machine && !slices.Contains([]function.Result{function.Bool, function.Int, function.String}, bound.Result) {
 		return nil
@@ -47,16 +46,26 @@ func (c *compiler) library(bound *function.Call, operands []*Register) *Register
 		if bound.Result == function.String {
 			out.Type = row.String
 		}
-		special := bound.Specialize()
-		return func() (ok bool) {
-			if special != nil {
-				if out.Value, ok = special(operands[0].Value); ok {
-					return true
-				}
-			}
-			return out.Set(apply())
-		}
+		return Specialized(bound, out, operands, func() bool { return out.Set(apply()) })
 	}, operands...)
+}
+
+// Specialized returns an instruction that stores the result of the cheaper form of a call in out. It
+// runs general if the call has no such form, or if that form refuses the values.
+func Specialized(bound *function.Call, out *Register, operands []*Register, general Instruction) Instruction {
+	special := bound.Specialize()
+	if special == nil {
+		return general
+	}
+
+	values := make([]row.Value, len(operands))
+	return func() (ok bool) {
+		for i, x := range operands {
+			values[i] = x.Value
+		}
+		out.Value, ok = special(values)
+		return ok || general()
+	}
 }
 
 // builtins are the functions of expr with one argument. Each stores its result in out, or reports
