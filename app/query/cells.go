@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/weirstream/weir/internal/facts/types"
@@ -19,11 +20,49 @@ import (
 var (
 	// placeholder matches what spreadsheets and exports write for a missing number.
 	placeholder = regexp.MustCompile(`^(?i:#?n/a|n\.a\.|na|nan|null|none|[-–—]|\\\\N)$`)
-	plainNumber = regexp.MustCompile(`^` + numberPattern + `$`)
 	// amount matches a number with any marks, and with a currency, a percent sign or parentheses.
 	amount = regexp.MustCompile(`^[-+(]?([A-Z]{3} |\p{Sc}\p{Zs}?)?-?(0?[.,]\d+|0|[1-9]\d{0,17}` +
 		`([` + numbertext.Marks + `]\d{3})*([.,]\d+)?)(\p{Zs}?[\p{Sc}%]| [A-Z]{3})?\)?$`)
 )
+
+// isPlainNumber reports whether a cell is a number as JSON writes it, with at most 18 digits before
+// the point. An exponent has a sign and one or two digits. Identifiers such as 007, 12e45 and long rows
+// of digits thus stay strings.
+func isPlainNumber(text []byte) bool {
+	whole, rest := numbertext.CutDigits(bytes.TrimPrefix(text, []byte("-")))
+	if len(whole) == 0 || len(whole) > 18 || len(whole) > 1 && whole[0] == '0' {
+		return false
+	}
+	if len(rest) > 0 && rest[0] == '.' {
+		var fraction []byte
+		fraction, rest = numbertext.CutDigits(rest[1:])
+		if len(fraction) == 0 {
+			return false
+		}
+	}
+	return len(rest) == 0 || isShortExponent(rest)
+}
+
+func isShortExponent(text []byte) bool {
+	if len(text) < len("e+1") || len(text) > len("e+12") {
+		return false
+	}
+	_, rest := numbertext.CutDigits(text[2:])
+	return (text[0] == 'e' || text[0] == 'E') && (text[1] == '+' || text[1] == '-') && len(rest) == 0
+}
+
+// isPlaceholder and isAmount match a cell against their patterns, unless a cheaper test decides.
+func isPlaceholder(text []byte) bool {
+	return len(text) <= len("null") && !isPlainNumber(text) && placeholder.Match(text)
+}
+
+func isAmount(text []byte) bool {
+	if isPlainNumber(text) {
+		return !bytes.ContainsAny(text, "eE")
+	}
+	isForeign := func(c byte) bool { return c >= 'a' && c <= 'z' || c == ':' }
+	return !slices.ContainsFunc(text, isForeign) && bytes.ContainsAny(text, "0123456789") && amount.Match(text)
+}
 
 // decimalMarks has the decimal mark of each element of cells.byMark: first the point, then the
 // comma.
@@ -58,7 +97,7 @@ func cellText(value []byte) []byte {
 // It reports whether the cell is a number.
 func asNumber(text []byte, mark byte) ([]byte, bool) {
 	plain, ok := numbertext.WithPoint(text, mark)
-	return plain, ok && plainNumber.Match(plain)
+	return plain, ok && isPlainNumber(plain)
 }
 
 // note adds a sampled cell, which is a JSON string or null.
@@ -67,16 +106,16 @@ func (c *cells) note(value []byte) {
 	if text == nil {
 		return
 	}
-	if placeholder.Match(text) {
+	if isPlaceholder(text) {
 		c.missing = cmp.Or(c.missing, string(text))
 		return
 	}
 
 	c.filled++
-	if amount.Match(text) {
+	if isAmount(text) {
 		c.amounts++
 	}
-	if c.odd == "" && !plainNumber.Match(text) {
+	if c.odd == "" && !isPlainNumber(text) {
 		c.odd = string(text)
 	}
 	for i := range c.byMark {
@@ -215,16 +254,16 @@ func (n *notation) rewrite(row []byte) ([]byte, error) {
 		return row, nil
 	}
 
-	var out []byte
+	out := make([]byte, 0, len(row))
 	err := lazyjson.Members(row, func(name, value []byte) error {
 		mark, text := n.marks[string(name)], cellText(value)
 		if mark != 0 && text != nil {
 			switch plain, isNumber := asNumber(text, mark); {
 			case isNumber:
 				value = lazyjson.AppendQuoted(nil, plain)
-			case placeholder.Match(text):
+			case isPlaceholder(text):
 				value = []byte("null")
-			case plainNumber.Match(text):
+			case isPlainNumber(text):
 				return fmt.Errorf("%s is %s, and the first rows have decimal commas; "+
 					"correct it, or declare the column as STRING", name, text)
 			}

@@ -52,12 +52,6 @@ func (s *sample) add(text []byte, untyped bool) {
 	}
 }
 
-// cellLiteral matches the CSV cells that are no strings. Identifiers such as 007, 12e45 and long
-// rows of digits stay strings.
-var cellLiteral = regexp.MustCompile(`^"(?i:true|false|` + numberPattern + `)"$`)
-
-const numberPattern = `-?(0|[1-9]\d{0,17})(\.\d+)?([eE][-+]\d\d?)?`
-
 func (s *sample) noteCell(name, value []byte) {
 	s.note(name, typedCell(value))
 	if i, known := s.index[string(name)]; known {
@@ -67,8 +61,11 @@ func (s *sample) noteCell(name, value []byte) {
 
 // typedCell returns a CSV cell without its quotes if it is a plain number or a boolean.
 func typedCell(value []byte) []byte {
-	if cellLiteral.Match(value) {
-		return bytes.ToLower(value[1 : len(value)-1])
+	switch text := cellText(value); {
+	case isPlainNumber(text):
+		return text
+	case bytes.EqualFold(text, []byte("true")), bytes.EqualFold(text, []byte("false")):
+		return bytes.ToLower(text)
 	}
 	return value
 }

@@ -67,10 +67,12 @@ func (s *Scanner) inCell() bool {
 }
 
 func (s *Scanner) skipSpace() {
-	for s.Trim && s.inCell() && bytes.IndexByte([]byte(" \t\r"), s.Text[s.Offset]) >= 0 {
+	for s.Trim && s.inCell() && isSpace(s.Text[s.Offset]) {
 		s.Offset++
 	}
 }
+
+func isSpace(c byte) bool { return c == ' ' || c == '\t' || c == '\r' }
 
 // cell reads one cell, and stops before the separator or the line break that ends it.
 func (s *Scanner) cell() (Cell, error) {
@@ -79,10 +81,11 @@ func (s *Scanner) cell() (Cell, error) {
 		return s.quoted()
 	}
 	c := Cell{Offset: s.Offset}
-	for s.inCell() {
-		s.Offset++
+	text, end, separator := s.Text, s.Offset, s.Separator // these stay in registers, unlike the fields
+	for end < len(text) && text[end] != separator && text[end] != '\n' {
+		end++
 	}
-	c.Text = s.Text[c.Offset:s.Offset]
+	c.Text, s.Offset = text[c.Offset:end], end
 	if s.Trim {
 		c.Text = bytes.TrimSpace(c.Text)
 	}

@@ -15,15 +15,24 @@ var (
 	anyMark = regexp.MustCompile(`[` + Marks + `]`)
 )
 
+// HasMark reports whether text has one of Marks.
+func HasMark(text []byte) bool {
+	_, rest := CutDigits(bytes.TrimPrefix(text, []byte("-"))) // searching for several runes is slow
+	return len(rest) > 0 && (rest[0] == '.' || bytes.ContainsAny(rest, Marks))
+}
+
 // WithPoint rewrites a number that has the given decimal mark: 1.219,99 becomes 1219.99. It reports
-// false if the other marks do not separate thousands. It does not check the digits.
+// false if the other marks do not separate thousands. It does not check the digits. The result may be
+// text itself.
 func WithPoint(text []byte, mark byte) (plain []byte, ok bool) {
 	whole, fraction, found := bytes.Cut(text, []byte{mark})
-	if bytes.ContainsAny(whole, Marks) {
+	if HasMark(whole) {
 		if !grouped.Match(whole) {
 			return nil, false
 		}
 		whole = anyMark.ReplaceAll(whole, nil)
+	} else if mark == '.' {
+		return text, true
 	}
 
 	if !found {

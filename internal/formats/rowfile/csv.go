@@ -58,8 +58,13 @@ func (c *CSV) Next() (_ []csvscan.Cell, err error) {
 		return nil, c.failAt(c.cells[want].Offset, fmt.Errorf("the row has %d columns, expected %d; put quotes around "+
 			"a value that contains %q, and declare the columns if a title is above the header", has, want, c.Separator))
 	}
+	if isText(c.text[:c.length]) && c.Separator < utf8.RuneSelf { // the cells are then text too
+		return c.cells[:len(c.Names)], nil
+	}
 	return c.cells[:len(c.Names)], c.checkText(c.cells)
 }
+
+func isText(text []byte) bool { return utf8.Valid(text) && bytes.IndexByte(text, 0) < 0 }
 
 func filled(c csvscan.Cell) bool { return len(c.Text) > 0 }
 
@@ -73,7 +78,7 @@ func (c *CSV) repeatsHeader() bool {
 
 func (c *CSV) checkText(cells []csvscan.Cell) error {
 	for i, cell := range cells {
-		if !utf8.Valid(cell.Text) || bytes.IndexByte(cell.Text, 0) >= 0 {
+		if !isText(cell.Text) {
 			return c.failAt(cell.Offset, fmt.Errorf("column %d is not UTF-8 text; save the file as CSV or JSON in UTF-8", i+1))
 		}
 	}

@@ -6,6 +6,8 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 )
 
 // JSON splits JSON Lines, pretty-printed objects and arrays into rows. It does not validate them, so
@@ -21,6 +23,8 @@ type JSON struct {
 	Deletes bool
 
 	inArray bool
+	// objects skips over the usual rows, and remembers their members from one to the next.
+	objects lazyjson.Finder
 }
 
 // NewJSON returns a splitter of a text with LF line ends.
@@ -107,6 +111,17 @@ const maxDoubtfulDepth = 64
 // it, so it ends at a line break within a string, or before a line that looks like another row. After
 // a colon, a comma or a [, such a line may also be a nested value. It is one if the whole is valid.
 func (j *JSON) valueLength() (int, error) {
+	// The usual row is a valid object on one line, and has been read already.
+	if j.text[0] == '{' {
+		if end := j.objects.Skip(j.text, 0); end > 0 && bytes.IndexByte(j.text[:end], '\n') < 0 {
+			return end, nil
+		}
+	}
+	return j.bracketedLength()
+}
+
+// bracketedLength is valueLength for any text. It follows the brackets, byte by byte.
+func (j *JSON) bracketedLength() (int, error) {
 	n, doubt, i := nesting{open: j.text[0]}, 0, 0
 	for ; j.has(i); i++ {
 		c := j.text[i]

@@ -27,6 +27,8 @@ type csvRows struct {
 	members  [][]byte
 	isNumber []bool
 	decimals numbertext.Detector
+	// object is scratch memory for a row.
+	object []byte
 }
 
 // start reads the header.
@@ -46,10 +48,11 @@ func (c *csvRows) start(declared []Column, live bool) error {
 
 func (c *csvRows) next() (Row, error) {
 	cells, err := c.Next()
-	r := Row{Line: c.Line, Value: []byte("{"), Untyped: true}
+	r := Row{Line: c.Line, Untyped: true}
 	if err != nil {
 		return r, err
 	}
+	object := append(c.object[:0], '{')
 	for i, cell := range cells {
 		if c.Names[i] == "" {
 			continue
@@ -61,17 +64,18 @@ func (c *csvRows) next() (Row, error) {
 			}
 		}
 
-		if len(r.Value) > 1 {
-			r.Value = append(r.Value, ',')
+		if len(object) > 1 {
+			object = append(object, ',')
 		}
-		r.Value = append(r.Value, c.members[i]...)
+		object = append(object, c.members[i]...)
 		if len(text) == 0 {
-			r.Value = append(r.Value, "null"...)
+			object = append(object, "null"...)
 		} else {
-			r.Value = lazyjson.AppendQuoted(r.Value, text)
+			object = lazyjson.AppendQuoted(object, text)
 		}
 	}
-	r.Value = append(r.Value, '}')
+	c.object = append(object, '}')
+	r.Value = bytes.Clone(c.object)
 	return r, nil
 }
 
@@ -83,7 +87,7 @@ func (c *csvRows) plainNumber(text []byte) ([]byte, error) {
 		_, isNumber := numbertext.Parse(plain)
 		return ok && isNumber
 	}
-	if !bytes.ContainsAny(text, numbertext.Marks) || !fits('.') && !fits(',') {
+	if !numbertext.HasMark(text) || !fits('.') && !fits(',') {
 		return text, nil
 	}
 

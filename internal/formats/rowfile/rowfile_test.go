@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"strings"
 	"testing"
 	"testing/iotest"
@@ -103,6 +104,24 @@ func TestDeclaredNumbersHaveOneDecimalMark(t *testing.T) {
 		got := read(t, strings.NewReader("n;\n"+cells), Column{Name: "n", IsNumber: true})
 		if !strings.HasPrefix(got, want) {
 			t.Errorf("%q gives %s, want %s", cells, got, want)
+		}
+	}
+}
+
+func TestSkippingAnObjectAgreesWithFollowingItsBrackets(t *testing.T) {
+	parts := []string{`{`, `{"a":`, `{"a":1}`, `{"a":1`, `,"b":`, `}`, `}`, `[`, `]`, `"}"`, `"\"`, `1`, "\n", " ", ","}
+	random, j := rand.New(rand.NewPCG(1, 2)), NewJSON(nil)
+	for range 20_000 {
+		text := parts[random.IntN(4)]
+		for range random.IntN(8) {
+			text += parts[random.IntN(len(parts))]
+		}
+
+		j.window = wholeText([]byte(text))
+		got, err := j.valueLength()
+		want, wantErr := j.bracketedLength()
+		if got != want || !errors.Is(err, wantErr) {
+			t.Fatalf("the first row of %q has %d bytes (%v), want %d (%v)", text, got, err, want, wantErr)
 		}
 	}
 }
