@@ -13,6 +13,7 @@ import (
 
 	"github.com/weirstream/weir/internal/broker/scan"
 	"github.com/weirstream/weir/internal/formats/fixedwidth"
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/record"
 )
@@ -63,6 +64,8 @@ type Decoder struct {
 	always  bool
 	// woken gets a value when the lookup of a schema has ended.
 	woken chan struct{}
+	// objects validates JSON, and remembers the members of one object for the next.
+	objects lazyjson.Finder
 }
 
 // NewDecoder returns a decoder for o.Format, which is one of Formats. It decodes each record with
@@ -203,15 +206,33 @@ func (d *Decoder) plain(data []byte) Datum {
 	if !utf8.Valid(data) || bytes.IndexByte(data, 0) >= 0 {
 		return Datum{Form: Binary, Bytes: data}
 	}
-	// White space in a key is significant, so a key is JSON only if it is compact.
-	var compact bytes.Buffer
 	tries := d.format == "json" || d.format == Auto && !d.key && bytes.ContainsAny(data, "{[")
-	if tries && json.Compact(&compact, data) == nil && (!d.key || compact.Len() == len(data)) {
+	// json.Valid also takes space around the value, and deeper nesting.
+	if tries && (d.objects.Skip(data, 0) == len(data) || json.Valid(data)) {
+		// White space in a key is significant, so a key is JSON only if it is compact.
 		// A JSON string and the JSON null count as text. If they were printed as JSON in a record's line,
 		// a program that reads the line would take them for the unquoted text and for a tombstone.
-		if first := compact.Bytes()[0]; first != '"' && first != 'n' {
-			return Datum{Form: JSON, Bytes: compact.Bytes()}
+		if text := compact(data); text[0] != '"' && text[0] != 'n' && (!d.key || len(text) == len(data)) {
+			return Datum{Form: JSON, Bytes: text}
 		}
 	}
 	return Datum{Form: Text, Bytes: data}
+}
+
+// compact returns valid JSON without the space between its tokens. That is text itself if it has none.
+func compact(text []byte) []byte {
+	var out []byte
+	copied := 0
+	for i := 0; i < len(text); i++ {
+		if text[i] == '"' {
+			end, _ := lazyjson.Skip(text, i) // the string is valid
+			i = end - 1
+		} else if text[i] <= ' ' {
+			out, copied = append(slices.Grow(out, len(text)-copied), text[copied:i]...), i+1
+		}
+	}
+	if copied == 0 {
+		return text
+	}
+	return append(out, text[copied:]...)
 }

@@ -7,6 +7,7 @@ import (
 	"encoding/base64"
 	"fmt"
 	"slices"
+	"strconv"
 	"unicode/utf8"
 
 	"github.com/weirstream/weir/internal/broker/scan"
@@ -36,6 +37,8 @@ type Printer struct {
 	Printed func(records int)
 
 	warnings int
+	// line and object are scratch memory.
+	line, object []byte
 }
 
 // Print writes the records of a cursor until it is done or Limit is reached.
@@ -61,14 +64,21 @@ func (p *Printer) Print(ctx context.Context, cursor *scan.Cursor) error {
 // interleave sorts records by timestamp, as far as that keeps the order within each partition. A
 // record is therefore sorted by the greatest timestamp in its partition up to that record.
 func interleave(records []*scan.Record) []*scan.Record {
-	greatest, due := map[int32]int64{}, make(map[*scan.Record]int64, len(records))
-	for _, r := range records {
-		greatest[r.Partition] = max(greatest[r.Partition], r.Timestamp.UnixMilli())
-		due[r] = greatest[r.Partition]
+	type dueRecord struct {
+		*scan.Record
+		due int64
 	}
-	slices.SortFunc(records, func(a, b *scan.Record) int {
-		return cmp.Or(cmp.Compare(due[a], due[b]), cmp.Compare(a.Partition, b.Partition), cmp.Compare(a.Offset, b.Offset))
+	greatest, all := map[int32]int64{}, make([]dueRecord, len(records))
+	for i, r := range records {
+		all[i] = dueRecord{r, max(greatest[r.Partition], r.Timestamp.UnixMilli())}
+		greatest[r.Partition] = all[i].due
+	}
+	slices.SortFunc(all, func(a, b dueRecord) int {
+		return cmp.Or(cmp.Compare(a.due, b.due), cmp.Compare(a.Partition, b.Partition), cmp.Compare(a.Offset, b.Offset))
 	})
+	for i := range all {
+		records[i] = all[i].Record
+	}
 	return records
 }
 
@@ -89,11 +99,14 @@ func (p *Printer) print(ctx context.Context, records []*scan.Record) error {
 		if withKeys {
 			key = p.decode(p.Keys, "key", r)
 		}
-		line := p.textLine
-		if p.JSON {
-			line = jsonLine
+		if value := p.decode(p.Values, "value", r); p.JSON {
+			p.object = appendObject(p.object[:0], r, key, value)
+			p.line = printable.AppendJSON(p.line[:0], p.object)
+		} else {
+			p.line = p.appendColumns(p.line[:0], r, key, value)
 		}
-		if _, err := p.Out.Write(append(line(r, key, p.decode(p.Values, "value", r)), '\n')); err != nil {
+		p.line = append(p.line, '\n')
+		if _, err := p.Out.Write(p.line); err != nil {
 			return err
 		}
 	}
@@ -116,8 +129,8 @@ func (p *Printer) decode(d *Decoder, part string, r *scan.Record) Datum {
 	return datum
 }
 
-// textLine returns the selected columns and the value of a record, separated by tabs.
-func (p *Printer) textLine(r *scan.Record, key, value Datum) (line []byte) {
+// appendColumns appends the selected columns and the value of a record, separated by tabs.
+func (p *Printer) appendColumns(line []byte, r *scan.Record, key, value Datum) []byte {
 	if p.ShowPositions {
 		line = fmt.Appendf(line, "%d/%d\t%s\t", r.Partition, r.Offset, r.Timestamp.UTC().Format(timeLayout))
 	}
@@ -141,18 +154,19 @@ func appendText(dst []byte, d Datum) []byte {
 	case Null:
 		return append(dst, "null"...)
 	case JSON:
-		return append(dst, printable.JSON(d.Bytes)...)
+		return printable.AppendJSON(dst, d.Bytes)
 	}
 	return append(dst, printable.Text(string(d.Bytes))...)
 }
 
-// jsonLine returns a record as one JSON object. It omits a negative timestamp, which Kafka uses for
-// a record without one.
-func jsonLine(r *scan.Record, key, value Datum) []byte {
-	line := fmt.Appendf(lazyjson.AppendQuoted([]byte(`{"topic":`), []byte(r.Topic)), `,"partition":%d,"offset":%d`,
-		r.Partition, r.Offset)
+// appendObject appends a record as one JSON object. It omits a negative timestamp, which Kafka uses
+// for a record without one.
+func appendObject(line []byte, r *scan.Record, key, value Datum) []byte {
+	line = lazyjson.AppendQuoted(append(line, `{"topic":`...), []byte(r.Topic))
+	line = strconv.AppendInt(append(line, `,"partition":`...), int64(r.Partition), 10)
+	line = strconv.AppendInt(append(line, `,"offset":`...), r.Offset, 10)
 	if r.Timestamp.UnixMilli() >= 0 {
-		line = fmt.Appendf(line, `,"timestamp":%q`, r.Timestamp.UTC().Format(timeLayout))
+		line = append(r.Timestamp.UTC().AppendFormat(append(line, `,"timestamp":"`...), timeLayout), '"')
 	}
 	line = appendMember(appendMember(line, "key", key), "value", value)
 	// A header with a schema ID describes the encoded bytes. It is left out if the line has the decoded
@@ -161,19 +175,20 @@ func jsonLine(r *scan.Record, key, value Datum) []byte {
 		return key.HasSchema && serde.IsSchemaHeader([]byte(h.Key), true) ||
 			value.HasSchema && serde.IsSchemaHeader([]byte(h.Key), false)
 	})
-	return printable.JSON(append(appendHeaders(line, headers), '}'))
+	return append(appendHeaders(line, headers), '}')
 }
 
 func appendMember(dst []byte, name string, d Datum) []byte {
+	dst = append(append(dst, `,"`...), name...)
 	switch d.Form {
 	case Null:
-		return fmt.Appendf(dst, `,"%s":null`, name)
+		return append(dst, `":null`...)
 	case Binary:
-		return fmt.Appendf(dst, `,"%s_base64":"%s"`, name, base64.StdEncoding.EncodeToString(d.Bytes))
+		return append(base64.StdEncoding.AppendEncode(append(dst, `_base64":"`...), d.Bytes), '"')
 	case Text:
-		return lazyjson.AppendQuoted(fmt.Appendf(dst, `,"%s":`, name), d.Bytes)
+		return lazyjson.AppendQuoted(append(dst, `":`...), d.Bytes)
 	}
-	return fmt.Appendf(dst, `,"%s":%s`, name, d.Bytes)
+	return append(append(dst, `":`...), d.Bytes...)
 }
 
 // appendHeaders appends an object in which a repeated header has a list. If any value is not UTF-8,

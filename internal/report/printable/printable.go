@@ -2,6 +2,7 @@
 package printable
 
 import (
+	"encoding/binary"
 	"fmt"
 	"strconv"
 	"unicode"
@@ -33,16 +34,40 @@ func Text(s string) string {
 
 // JSON returns text with \u escapes for the unsafe characters that JSON allows unescaped in strings,
 // such as DEL. The JSON value stays the same. text must be valid JSON in UTF-8.
-func JSON(text []byte) []byte {
-	out := make([]byte, 0, len(text))
-	for _, r := range string(text) {
-		if r < ' ' || !unsafe(r) { // below the space there is only white space between tokens
-			out = utf8.AppendRune(out, r)
+func JSON(text []byte) []byte { return AppendJSON(make([]byte, 0, len(text)), text) }
+
+// AppendJSON appends the result of JSON.
+func AppendJSON(dst, text []byte) []byte {
+	for {
+		// Below the space, valid JSON has only white space between tokens, so all bytes below DEL stay.
+		n := belowDelete(text)
+		dst, text = append(dst, text[:n]...), text[n:]
+		if len(text) == 0 {
+			return dst
+		}
+
+		r, size := utf8.DecodeRune(text)
+		text = text[size:]
+		if !unsafe(r) {
+			dst = utf8.AppendRune(dst, r)
 			continue
 		}
 		for _, unit := range utf16.AppendRune(nil, r) {
-			out = fmt.Appendf(out, `\u%04x`, unit)
+			dst = fmt.Appendf(dst, `\u%04x`, unit)
 		}
 	}
-	return out
+}
+
+// belowDelete returns the number of leading bytes that are below DEL. It tests eight at a time.
+func belowDelete(text []byte) (n int) {
+	const ones, highBits = 0x0101010101010101, 0x8080808080808080
+	for ; n+8 <= len(text); n += 8 {
+		if w := binary.LittleEndian.Uint64(text[n:]); (w|(w+ones))&highBits != 0 {
+			break
+		}
+	}
+	for n < len(text) && text[n] < unicode.MaxASCII {
+		n++
+	}
+	return n
 }

@@ -29,3 +29,15 @@ func FuzzEscapes(f *testing.F) {
 		}
 	})
 }
+
+func TestJSONFindsAnUnsafeCharacterAtEachPosition(t *testing.T) {
+	for char, escaped := range map[string]string{"\x7f": `\u007f`, "\u202e": `\u202e`, "ä": "ä", "~": "~"} {
+		for n := range 20 {
+			before, after := `"`+strings.Repeat("~", n), strings.Repeat("a", 20-n)+`"`
+			got := string(AppendJSON([]byte("x"), []byte(before+char+after)))
+			if want := "x" + before + escaped + after; got != want {
+				t.Errorf("got %q, want %q", got, want)
+			}
+		}
+	}
+}
