@@ -89,6 +89,9 @@ type Blueprint struct {
 	// drop most facts; see wasteful.go. Without it, all stars go on.
 	SampleStar func(home string, joins []string, visit func(verb.Entry) (more bool, err error)) error `json:"-"`
 
+	// positions has the index that each operator had when the blueprint was made. It is only a hint
+	// for Operator, because steps may be added, removed or renamed later.
+	positions map[string]int
 	// graph is nil in a parsed blueprint.
 	graph *dag.Graph
 	// decodedKeys tells, by source, how its Kafka keys are decoded.
@@ -263,6 +266,7 @@ func Of(g *dag.Graph) *Blueprint {
 		// Marks has the optimizer's decisions for each step; see dag/marks.go.
 		b.Operators[i].Kept = g.Marks[b.Operators[i].Name].Stored
 	}
+	b.notePositions()
 	noteSortedCopies(b, g)
 	for i := range g.Sinks {
 		s := &g.Sinks[i]
@@ -467,6 +471,7 @@ func ParseCurrent(text []byte) (*Blueprint, error) {
 			return nil, fmt.Errorf("operator %s has skipped rows by an unknown version of a rule: %w", o.Name, ErrVersion)
 		}
 	}
+	b.notePositions()
 	return b, nil
 }
 
@@ -577,6 +582,9 @@ func (b *Blueprint) Predecessor(name, previously string) *OperatorBlueprint {
 // Operator returns the operator or stage with the given name, or nil. For a sorted copy, it returns
 // the original. The empty name matches nothing, so a caller may pass an unset Previously.
 func (b *Blueprint) Operator(name string) *OperatorBlueprint {
+	if i, known := b.positions[name]; known && i < len(b.Operators) && b.Operators[i].Name == name {
+		return &b.Operators[i]
+	}
 	original := strings.TrimSuffix(name, stepname.Sorted)
 	for i := range b.Operators {
 		if o := &b.Operators[i]; o.Name == name && name != "" || o.Copied && o.Name == original {
@@ -584,6 +592,16 @@ func (b *Blueprint) Operator(name string) *OperatorBlueprint {
 		}
 	}
 	return nil
+}
+
+// notePositions sets b.positions. It leaves out the names for which Operator has further rules.
+func (b *Blueprint) notePositions() {
+	b.positions = make(map[string]int, len(b.Operators))
+	for i := len(b.Operators) - 1; i >= 0; i-- {
+		if name := b.Operators[i].Name; name != "" && !strings.HasSuffix(name, stepname.Sorted) {
+			b.positions[name] = i
+		}
+	}
 }
 
 // StarOf returns the star in which a step of b has stored its state, or nil. b may be nil.

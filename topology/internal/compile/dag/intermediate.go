@@ -102,7 +102,23 @@ func (g *Graph) recordEdges() map[string][]string {
 
 // Feeding returns the set of streams whose records can cause records in the given ones, also through
 // intermediate topics.
-func (g *Graph) Feeding(streams []string) map[string]bool { return reachable(g.recordEdges(), streams) }
+func (g *Graph) Feeding(streams []string) map[string]bool {
+	// Callers ask for each sink, so this follows only the edges that it needs of recordEdges.
+	found := map[string]bool{}
+	for pending := slices.Clone(streams); len(pending) > 0; pending = pending[1:] {
+		name := pending[0]
+		if found[name] {
+			continue
+		}
+		found[name] = true
+		if s := g.Source(name); s != nil {
+			pending = append(pending, g.writersOf(s.Topic)...)
+		} else if o := g.Operator(name); o != nil {
+			pending = append(pending, o.Inputs()...)
+		}
+	}
+	return found
+}
 
 // Driving is Feeding without the tables of lookups. A change of such a table causes no result; it
 // only affects the results of later records.

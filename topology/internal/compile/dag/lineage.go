@@ -158,6 +158,12 @@ func (g *Graph) AddOperator(o OperatorNode) {
 	case o.Rows == nil:
 		l.Streams = both.Streams
 	}
+	if g.positions == nil {
+		g.positions = map[string]int{}
+	}
+	if _, known := g.positions[o.Name]; !known {
+		g.positions[o.Name] = len(g.Operators)
+	}
 	g.Operators = append(g.Operators, o)
 }
 

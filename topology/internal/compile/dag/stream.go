@@ -25,6 +25,9 @@ func (g *Graph) Source(name string) *SourceNode {
 
 // Operator returns the operator with the given name, or nil.
 func (g *Graph) Operator(name string) *OperatorNode {
+	if i := g.positions[name]; i < len(g.Operators) && g.Operators[i].Name == name {
+		return &g.Operators[i]
+	}
 	for i := range g.Operators {
 		if g.Operators[i].Name == name {
 			return &g.Operators[i]

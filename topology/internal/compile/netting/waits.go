@@ -36,13 +36,17 @@ func Splitting(g *dag.Graph, taken dag.Shortcuts) map[string]bool {
 		all[i] = operatorIn(g, i, flows)
 	}
 
-	found := map[string]bool{}
-	for _, o := range all {
+	// rejoined and mixed have the streams downstream of which an operator rejoins, or mixes keys.
+	found, rejoined, mixed := map[string]bool{}, map[string]bool{}, map[string]bool{}
+	for _, o := range slices.Backward(all) {
 		hasParts := o.in.several || o.movesRows()
-		behind := downstream(g, func(d *dag.OperatorNode) bool { return slices.Contains(d.Inputs(), o.Name) })
-		joinsParts := func(d operator) bool { return behind[d.Name] && (d.rejoins || hasParts && d.mixesKeys()) }
-		if o.joinsOwnParts() || slices.ContainsFunc(all, joinsParts) {
+		if o.joinsOwnParts() || rejoined[o.Name] || hasParts && mixed[o.Name] {
 			found[o.Name], found[taken.RunsAs(o.Name)] = true, true
+		}
+
+		rejoins, mixes := rejoined[o.Name] || o.rejoins, mixed[o.Name] || o.mixesKeys()
+		for _, input := range o.Inputs() {
+			rejoined[input], mixed[input] = rejoined[input] || rejoins, mixed[input] || mixes
 		}
 	}
 	return found

@@ -40,14 +40,14 @@ import (
 //	pairs-a-group <- pairs-a-group.key
 //	pairs-join-b <- pairs-a-group
 func shareEqual(g *graph, o *dag.OperatorNode) []offer {
-	if !g.Settings.ShareOperators || !o.Keyed {
+	if !g.Settings.ShareOperators || !o.Keyed || !isRepeatable(o) {
 		return nil
 	}
 
 	for i := 0; g.Operators[i].Name != o.Name; i++ {
 		first := &g.Operators[i]
 		// first must run itself, and not share the results of a still earlier operator.
-		if !g.equal(first.Name, o.Name) || g.Shortcuts.RunsAs(first.Name) != first.Name {
+		if first.Verb != o.Verb || !g.equal(first.Name, o.Name) || g.Shortcuts.RunsAs(first.Name) != first.Name {
 			continue
 		}
 

@@ -66,9 +66,15 @@ func startsMidStream(before, now *blueprint.Blueprint, t *decision.Transition) b
 // olderAccumulators returns the operators that continue with their accumulators, and whose results
 // meet those of the given one in a row.
 func olderAccumulators(now *blueprint.Blueprint, list decision.List, operator string) []*decision.Transition {
+	var downstream []*blueprint.OperatorBlueprint
+	for i := range now.Operators {
+		if o := &now.Operators[i]; now.Reaches(operator, []string{o.Name}) {
+			downstream = append(downstream, o)
+		}
+	}
 	return slices.DeleteFunc(list.Continuing(), func(t *decision.Transition) bool {
-		meets := func(o blueprint.OperatorBlueprint) bool { return combines(now, &o, operator, t.To) }
-		return !inspect.Accumulates(now.Operator(t.To)) || !slices.ContainsFunc(now.Operators, meets)
+		meets := func(o *blueprint.OperatorBlueprint) bool { return combines(now, o, operator, t.To) }
+		return !inspect.Accumulates(now.Operator(t.To)) || !slices.ContainsFunc(downstream, meets)
 	})
 }
 

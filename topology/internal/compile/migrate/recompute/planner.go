@@ -98,6 +98,9 @@ type planner struct {
 	refresh bool
 	// forced names operators that are computed although they could continue; see withWholeJoins.
 	forced []string
+	// byStep and byMirrored have the indexes in list, by the name of each step and by those in its
+	// Mirrors. They are nil until stepsOf needs them.
+	byStep, byMirrored map[string][]int
 }
 
 // planBackfill returns a copy of list in which new and changed readers are computed from the stored
@@ -190,13 +193,30 @@ func (p *planner) stepsOf(o *dag.OperatorNode) (parts []*decision.Transition) {
 		rows = store.Name + stepname.Rows
 	}
 
-	for i := range p.list {
-		// A stage that is made from the state of o, such as total.rows, has o in its Mirrors.
-		if t := &p.list[i]; t.To == o.Name || t.To == rows || slices.Contains(p.now.Operator(t.To).Mirrors, o.Name) {
-			parts = append(parts, t)
-		}
+	if p.byStep == nil {
+		p.indexList()
+	}
+	// A stage that is made from the state of o, such as total.rows, has o in its Mirrors.
+	found := slices.Concat(p.byStep[o.Name], p.byStep[rows], p.byMirrored[o.Name])
+	slices.Sort(found)
+	for _, i := range slices.Compact(found) {
+		parts = append(parts, &p.list[i])
 	}
 	return parts
+}
+
+// indexList sets p.byStep and p.byMirrored.
+func (p *planner) indexList() {
+	p.byStep, p.byMirrored = map[string][]int{}, map[string][]int{}
+	for i := range p.list {
+		name := p.list[i].To
+		p.byStep[name] = append(p.byStep[name], i)
+		if step := p.now.Operator(name); step != nil {
+			for _, mirrored := range step.Mirrors {
+				p.byMirrored[mirrored] = append(p.byMirrored[mirrored], i)
+			}
+		}
+	}
 }
 
 // keepsState reports whether the state of o needs no backfill, provided that its inputs need none.
