@@ -62,8 +62,13 @@ func (s *Scope) compileSQL(source string, text *ast.StringNode) (*Program, error
 		}
 		return nil, &CompileError{Line: line, Column: column, Message: err.Message}
 	}
+	return s.sqlProgram(implied.Described(source), e, eval), nil
+}
+
+// sqlProgram returns the program of e, whose general evaluator is eval.
+func (s *Scope) sqlProgram(source string, e *expr.Expr, eval sqleval.Eval) *Program {
 	p := &Program{
-		source: implied.Described(source), tree: s.sqlTree(e), result: sqleval.Storage(e.Type),
+		source: source, tree: s.sqlTree(e), result: sqleval.Storage(e.Type),
 		composed: e.Type.Kind == types.Row || e.Type.IsNested(),
 		decimals: e.Type.Kind == types.Decimal, literal: e.Constant(), member: -1, sameAsLegacy: true,
 		general: func(f *Frame) (row.Value, error) {
@@ -75,7 +80,7 @@ func (s *Scope) compileSQL(source string, text *ast.StringNode) (*Program, error
 	s.bindSQLNames(p)
 	s.watch(p.Scalar().Columns())
 	s.setSQLCode(p, e)
-	return p, nil
+	return p
 }
 
 // bindSQLNames records which parts of a record p reads. It sets p.inputs and p.names from the columns

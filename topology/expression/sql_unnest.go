@@ -55,6 +55,35 @@ func unnestArguments(e *expr.Expr) map[string]*expr.Expr {
 	return args
 }
 
+// CarriedColumns returns the values that a call of UNNEST_ROWS repeats in each row, by their columns.
+// It returns nil for any other expression.
+func (p *Program) CarriedColumns() map[string]*expr.Expr {
+	args := unnestArguments(p.checked)
+	delete(args, expr.ElementField)
+	delete(args, expr.PositionField)
+	return args
+}
+
+// KeepingMembers returns a version of list whose rows may lack some members. kept has, for some
+// carried columns, the paths to the members that must stay. list must be a call of UNNEST_ROWS that s
+// has compiled, without guards and secrets. Both versions fail for the same values, with the same
+// message.
+func (s *Scope) KeepingMembers(list *Program, kept map[string][][]string) *Program {
+	args := slices.Clone(list.checked.Args)
+	for pair := range slices.Chunk(args[2:], 2) {
+		if paths, prunes := kept[pair[0].Name]; prunes {
+			pair[1] = sqleval.KeepingMembers(pair[1], paths)
+		}
+	}
+
+	e := expr.New(expr.Call, list.checked.Name, list.checked.Type, args...)
+	eval, invalid := sqleval.Compile(e, s.sqlInput)
+	if invalid != nil {
+		return list
+	}
+	return s.sqlProgram(list.source, e, eval)
+}
+
 // UnnestColumns returns the columns of the rows that p gives, or nil unless p is a SQL call of
 // UNNEST_ROWS.
 func (p *Program) UnnestColumns() []row.Column { return UnnestColumns(p.checked) }

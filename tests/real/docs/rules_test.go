@@ -56,6 +56,8 @@ var ruleEffects = map[string]string{
 		"[store only the fields that the job reads](optimizer.md#pruning-stored-records)",
 	"prune_table": "With ´prune_tables´, a table " +
 		"[stores only the columns that the job reads](optimizer.md#pruning-stored-records)",
+	"prune_unnest": "With aligned checkpoints, ´UNNEST´ repeats only those members of a nested column that later steps " +
+		"read, unless a step may store the rows or write them as dead letters",
 	"reorder_joins": "[Moves a table](optimizer.md#the-order-of-comma-joins) in ´FROM a, b, c´, so that each join has " +
 		"an equality",
 	"share_equal": "Runs a window, a deduplication or a join of streams once, if one query has it twice",

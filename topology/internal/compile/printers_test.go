@@ -151,6 +151,9 @@ func describeVerb(p *physical.Plan, o *dag.OperatorNode) (facts []string) {
 	if o.Subtotals != nil {
 		facts = append(facts, "pre-aggregates each batch for "+o.Subtotals.Window)
 	}
+	if o.PrunedList != nil {
+		facts = append(facts, "repeats only the members that are read")
+	}
 	if o.PrunedOutput != nil && o.Keyed {
 		var names []string
 		for _, c := range o.PrunedOutput.Columns {

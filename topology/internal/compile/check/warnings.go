@@ -37,10 +37,10 @@ type LintOptions struct {
 // Lint returns the warnings that compiling has found, and those about expressions and options that
 // are valid but probably not what the author meant. graph must be the result of compiling spec.
 func Lint(spec written.Spec, graph *dag.Graph, o LintOptions) []written.Fault {
-	l := linter{options: o, members: map[string][]string{}, warnings: slices.Compact(slices.Clone(graph.Warnings))}
+	l := linter{options: o, origins: map[string][]string{}, warnings: slices.Compact(slices.Clone(graph.Warnings))}
 	for _, s := range graph.Sources {
 		if s.Shape.Format == format.JSON {
-			l.members[s.Name] = o.Members[s.Name]
+			l.origins[s.Name] = []string{s.Name}
 			l.nestedFields(&s)
 			l.lostDeletes(graph, &s)
 		}
@@ -53,7 +53,7 @@ func Lint(spec written.Spec, graph *dag.Graph, o LintOptions) []written.Fault {
 		// The compiler adds operators that spec lacks: one for each branch, and a last_row for the key
 		// of a sink (sink_key.go). They keep the fields of their input.
 		if at < 0 {
-			l.members[node.Name] = l.members[node.From[0]]
+			l.origins[node.Name] = l.origins[node.From[0]]
 		} else {
 			l.operator(&spec.Operators[at], node)
 			l.rankedUpdates(graph, spec, node)
@@ -66,7 +66,7 @@ func Lint(spec written.Spec, graph *dag.Graph, o LintOptions) []written.Fault {
 			if sink.Route != nil {
 				key = append(key, written.NamedText{Name: "sinks." + sink.Name + ".topic_from", Text: sink.Route.From})
 			}
-			l.expressions(key, &sink.Inputs[j].Shape, l.members[sink.From[j]])
+			l.expressions(key, &sink.Inputs[j].Shape, l.origins[sink.From[j]])
 		}
 	}
 	l.streamsThatCannotWait(graph)
@@ -79,10 +79,15 @@ func Lint(spec written.Spec, graph *dag.Graph, o LintOptions) []written.Fault {
 // linter gathers the warnings of one pipeline.
 type linter struct {
 	options LintOptions
-	// members has the top-level members of the sample values, for each stream that keeps the fields
-	// of a source.
-	members  map[string][]string
+	// origins names, for each stream, the JSON sources whose fields it keeps.
+	origins  map[string][]string
 	warnings []written.Fault
+}
+
+// sampled reports whether the sample values of one of the sources in origins have a member.
+func (l *linter) sampled(origins []string, member string) bool {
+	has := func(source string) bool { return slices.Contains(l.options.Members[source], member) }
+	return slices.ContainsFunc(origins, has)
 }
 
 // warn adds a warning at a path of the pipeline file, unless it has been added already.
@@ -145,7 +150,7 @@ func (l *linter) timeFrom(s *dag.SourceNode) {
 			"write value.timestamp to read the field, or leave time.from out to use the Kafka timestamp")
 		return
 	}
-	l.hiddenFields(path, usage, usage.Members, &s.Shape, l.members[s.Name])
+	l.hiddenFields(path, usage, usage.Members, &s.Shape, l.origins[s.Name])
 }
 
 // tableStart warns about a table that is not read from its beginning.
@@ -185,15 +190,15 @@ func (l *linter) rankedUpdates(graph *dag.Graph, spec written.Spec, node *dag.Op
 	}
 }
 
-// operator checks the keys and the expressions of one operator. It passes the sampled members on if
+// operator checks the keys and the expressions of one operator. It passes the origins on if
 // the results keep the fields of the input.
 func (l *linter) operator(o *written.OperatorSpec, node *dag.OperatorNode) {
-	var members []string
+	var origins []string
 	for _, from := range o.From {
-		members = dag.Union(members, l.members[from])
+		origins = dag.Union(origins, l.origins[from])
 	}
 	if node.KeepsFields() {
-		l.members[o.Name] = members
+		l.origins[o.Name] = origins
 	}
 	list := []written.NamedText{{Name: "operators." + o.Name + ".key", Text: o.Key}}
 	for _, e := range node.Expressions {
@@ -206,21 +211,21 @@ func (l *linter) operator(o *written.OperatorSpec, node *dag.OperatorNode) {
 		list = append(list, written.NamedText{Name: e.Arg.Path, Text: text})
 		// A verb such as set assigns a field called key.
 		if out := node.Compiled.Output; out != nil && len(out.Edits) > 0 && e.Arg.Name == "key" {
-			l.fieldCalledKey(e.Arg, &node.In, members)
+			l.fieldCalledKey(e.Arg, &node.In, origins)
 		}
 	}
-	l.expressions(list, &node.In, members)
+	l.expressions(list, &node.In, origins)
 	if node.Sides != nil && node.Sides[verb.Right].Key != nil {
 		right := &node.Sides[verb.Right]
 		l.expressions([]written.NamedText{
 			{Name: "operators." + o.Name + "." + node.Verb + ".key", Text: right.Key.String()},
-		}, &right.Shape, l.members[right.From[0]])
+		}, &right.Shape, l.origins[right.From[0]])
 	}
 }
 
 // fieldCalledKey warns about set: {key: ...}, unless the values are known to have such a field.
-func (l *linter) fieldCalledKey(a verb.Arg, in *format.Shape, members []string) {
-	if in.Fields.Index(a.Name) < 0 && !slices.Contains(members, a.Name) &&
+func (l *linter) fieldCalledKey(a verb.Arg, in *format.Shape, origins []string) {
+	if in.Fields.Index(a.Name) < 0 && !l.sampled(origins, a.Name) &&
 		!slices.Contains(expression.Lint(a.Text).Members, a.Name) {
 		l.warn(a.Path, "sets a field called key in the value, and the record's key stays unchanged; "+
 			"use the operator's key, beside set, to change the record's key, or write value.key for the field")
@@ -228,7 +233,7 @@ func (l *linter) fieldCalledKey(a verb.Arg, in *format.Shape, members []string) 
 }
 
 // expressions checks the expressions of one operator or sink, each named by its path.
-func (l *linter) expressions(list []written.NamedText, in *format.Shape, members []string) {
+func (l *linter) expressions(list []written.NamedText, in *format.Shape, origins []string) {
 	usages := make([]expression.Usage, len(list))
 	var explicit []string
 	for i, e := range list {
@@ -240,7 +245,7 @@ func (l *linter) expressions(list []written.NamedText, in *format.Shape, members
 		if usages[i].Clock {
 			l.clock(e)
 		}
-		l.hiddenFields(e.Name, usages[i], explicit, in, members)
+		l.hiddenFields(e.Name, usages[i], explicit, in, origins)
 	}
 }
 
@@ -259,16 +264,16 @@ func (l *linter) clock(e written.NamedText) {
 
 // hiddenFields warns about names in an expression that do not read the fields with those names.
 // user-id is a subtraction (Hyphenated), and offset is that of the Kafka record (Variables).
-// explicit lists the fields that are read as value.NAME, and members those seen in samples.
-func (l *linter) hiddenFields(path string, u expression.Usage, explicit []string, in *format.Shape, members []string) {
+// explicit lists the fields that are read as value.NAME. origins is as in sampled.
+func (l *linter) hiddenFields(path string, u expression.Usage, explicit []string, in *format.Shape, origins []string) {
 	for _, name := range u.Hyphenated {
-		if in.Fields.Index(name) >= 0 || slices.Contains(members, name) {
+		if in.Fields.Index(name) >= 0 || l.sampled(origins, name) {
 			l.warn(path, "%[1]s is evaluated as a subtraction; write value[%[1]q] to read the field", name)
 		}
 	}
 	for _, name := range u.Variables {
 		// An operator that also reads value.NAME shows that its author knows the difference.
-		if !slices.Contains(explicit, name) && (hidesField(in, name) || slices.Contains(members, name)) {
+		if !slices.Contains(explicit, name) && (hidesField(in, name) || l.sampled(origins, name)) {
 			l.warn(path, "%[1]s is the Kafka record's %[1]s here and hides the field %[1]q; "+
 				"write value.%[1]s to read the field", name)
 		}

@@ -31,6 +31,9 @@ type Marks struct {
 	// IfAligned limits Keep to runs with aligned checkpoints. An unaligned checkpoint would store
 	// the pruned records in flight, and an edit that reads a dropped column could not use them.
 	IfAligned bool
+	// BehindUnnest makes Keep pay even with one subtask: an UNNEST that is fused with the step then
+	// does not write the dropped columns for each element.
+	BehindUnnest bool
 	// Stored lists, for each input, the only columns that the stored records are sure to have. Unlike
 	// Keep, it drops nothing. Checkpoints keep the list, so that an edit which needs another column
 	// can be refused. The list and its elements are nil for all columns.
@@ -91,5 +94,5 @@ func (ctx *OperatorContext) pruning(rekey *step.Rekey) step.Func {
 	if pruned == nil {
 		return rekey
 	}
-	return &prune.KeyChange{Rekey: rekey, Prune: pruned}
+	return &prune.KeyChange{Rekey: rekey, Prune: pruned, Keep: ctx.setup.Marks.Keep}
 }

@@ -125,6 +125,8 @@ type StepSetup struct {
 	// PrunedOutput marks the result columns that nothing reads, and that may therefore stay null.
 	// It may be nil.
 	PrunedOutput *row.Schema
+	// PrunedList is OperatorNode.PrunedList.
+	PrunedList *expression.Program
 	// MarksMoves makes the step mark each deletion after which the row returns (moves.go).
 	// AwaitsReplacements makes it hold the result of a key while an outer join replaces its row
 	// (replacements.go).

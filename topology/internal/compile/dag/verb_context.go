@@ -34,6 +34,9 @@ func (o *OperatorNode) Build(ctx OperatorContext) (verb.Operator, error) {
 	if pruned := ctx.setup.PrunedOutput; pruned != nil && ctx.Aligned {
 		c.Output = *pruned
 	}
+	if list := ctx.setup.PrunedList; list != nil && ctx.Aligned {
+		c.Program = func(verb.Expression) *expression.Program { return list }
+	}
 	// The cutoff tells a verb with windows which of them may lack records, such as those that begin
 	// before the start of a source.
 	c.Cutoff, c.Verified = ctx.Cutoffs[o.Name], ctx.Verified[o.Name]

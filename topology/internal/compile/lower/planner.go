@@ -416,6 +416,7 @@ func (p *planner) verbStep(o *dag.OperatorNode, v dag.Validation) physical.Step 
 			}
 		})
 	}
+	st.New = withPrunedList(o, st.New)
 	// With MarksMoves, the verb marks each deletion after which the row returns, as with a new
 	// rank. With AwaitsReplacements, it holds back the deletions that a join has marked.
 	if o.MarksMoves || o.AwaitsReplacements {

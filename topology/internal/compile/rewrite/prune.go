@@ -60,13 +60,31 @@ func pruneExchange(g *dag.Graph, did func(step, what string)) {
 
 		// An unaligned checkpoint would store the pruned records in flight, so the mark has IfAligned.
 		step := o.KeyStep(verb.Left)
-		mark(g, step, func(m *dag.Marks) { m.Keep, m.In, m.IfAligned = keep, g.ShapeOf(o.From), true })
+		mark(g, step, func(m *dag.Marks) {
+			m.Keep, m.In = keep, g.ShapeOf(o.From)
+			m.IfAligned, m.BehindUnnest = true, followsUnnest(g, o)
+		})
 		// Dropping all columns pays only if records cross the network; see pruner in dag/marks.go.
 		several := "subtasks"
 		if len(keep) == 0 {
 			several = "instances"
 		}
 		did(step, "keeps "+list(keep)+", if there are several "+several+" and checkpoints are aligned")
+	}
+}
+
+// followsUnnest reports whether only filters and maps lie between an UNNEST of a stream and o.
+func followsUnnest(g *dag.Graph, o *dag.OperatorNode) bool {
+	if len(o.From) != 1 || o.In.Table {
+		return false
+	}
+	switch in := g.Operator(o.From[0]); {
+	case in == nil:
+		return false
+	case in.Op == dag.Filter, in.Op == dag.Project:
+		return followsUnnest(g, in)
+	default:
+		return in.Op == dag.Unnest
 	}
 }
 

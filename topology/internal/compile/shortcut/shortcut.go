@@ -89,6 +89,7 @@ func Offer(g *dag.Graph, options rewrite.Options) {
 	if !options.NoRules {
 		indexJoins(indexed)
 		pruneRanked(indexed)
+		pruneUnnest(indexed)
 		foldBeforeSets(indexed)
 		markHiddenExpiries(indexed)
 	}

@@ -107,12 +107,14 @@ func (r *UnnestRun) compileParent(u *typed.Unnest) bool {
 // compiled without its pruning, which would save little: the run combines the rows of each group
 // into subtotals (subtotals.go), so few rows leave it.
 func (r *UnnestRun) Add(op verb.Operator) bool {
-	if r.sets == nil {
-		return r.Run.Add(op)
-	}
-
 	apply := funcOf(op)
-	if k, prunes := apply.(*prune.KeyChange); prunes {
+	k, prunes := apply.(*prune.KeyChange)
+	switch {
+	case r.sets == nil && prunes:
+		return r.addPruning(op, k)
+	case r.sets == nil:
+		return r.add(op, apply)
+	case prunes:
 		apply = k.Rekey
 	}
 	if r.subtotals != nil || !r.add(op, apply) {
@@ -122,6 +124,36 @@ func (r *UnnestRun) Add(op verb.Operator) bool {
 		r.subtotals = newSubtotals(r.sets, r)
 	}
 	return true
+}
+
+// addPruning makes a key change that prunes the last step, and reports whether it could. A large
+// column that only the key reads is then not written for each element.
+func (r *UnnestRun) addPruning(op verb.Operator, k *prune.KeyChange) bool {
+	columns := slices.Clone(r.columns)
+	for i, c := range r.schema.Columns {
+		if prune.Shrinks(c.Type) && !slices.Contains(k.Keep, c.Name) {
+			columns[i].value = nullIfLong(&r.builder, columns[i].value)
+		}
+	}
+	if !r.add(op, k.Rekey) {
+		return false
+	}
+	r.writer, r.prunes = newWriter(r.schema, columns), true
+	return true
+}
+
+// nullIfLong compiles a copy of x that is null in place of a text which is worth pruning.
+func nullIfLong(b *typed.Builder, x *typed.Register) *typed.Register {
+	return b.Emit("", func(out *typed.Register) typed.Instruction {
+		out.Type = x.Type
+		return func() bool {
+			out.Value, out.JSON = x.Value, x.JSON
+			if len(x.Value.Text()) >= prune.MinSaving {
+				out.Value, out.JSON = row.Value{}, nil
+			}
+			return true
+		}
+	}, x)
 }
 
 // Part does the work of step 0 for the first records of the batch, until the size of their results

@@ -12,6 +12,8 @@ type KeyChange struct {
 	// Prune must have been made for Rekey.Frame. In a JSON value, it then finds the members to keep
 	// with the same scan that finds the members of the key.
 	Prune Func
+	// Keep names the columns that Prune keeps.
+	Keep []string
 }
 
 // Apply implements step.Func.

@@ -16,8 +16,8 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// minSaving is the number of bytes that a value must lose to be worth a copy.
-const minSaving = 32
+// MinSaving is the number of bytes that a value must lose to be worth a copy.
+const MinSaving = 32
 
 // Func returns a value without its unread columns, in the memory of b. The value must be that of the
 // record which the frame has loaded last. A tombstone and an invalid value stay as they are.
@@ -50,9 +50,9 @@ type objects struct {
 }
 
 // prune implements Func. It returns value unchanged if that is no valid object, if a kept member
-// has never been seen, or if the copy would save fewer than minSaving bytes.
+// has never been seen, or if the copy would save fewer than MinSaving bytes.
 func (o *objects) prune(b *record.Batch, value []byte) []byte {
-	if len(value) < minSaving || value[0] != '{' {
+	if len(value) < MinSaving || value[0] != '{' {
 		return value
 	}
 	found, err := o.frame.Found()
@@ -64,7 +64,7 @@ func (o *objects) prune(b *record.Batch, value []byte) []byte {
 	for i, at := range o.indexes {
 		size += len(o.leads[i]) + len(found[at]) + len(",")
 	}
-	if len(o.unseen) > 0 || size > len(value)-minSaving {
+	if len(o.unseen) > 0 || size > len(value)-MinSaving {
 		return value
 	}
 	out := append(b.Alloc(size)[:0], '{')
@@ -110,9 +110,9 @@ func newRows(schema row.Schema, keep []string) *rows {
 
 // prune implements Func. It encodes the row again with only the kept columns; the other elements of
 // r.values always stay null. It returns value unchanged if the row is invalid, or if the copy would
-// save fewer than minSaving bytes.
+// save fewer than MinSaving bytes.
 func (r *rows) prune(b *record.Batch, value []byte) []byte {
-	if len(value) < r.schema.FixedSize()+minSaving {
+	if len(value) < r.schema.FixedSize()+MinSaving {
 		return value
 	}
 	var err error
@@ -122,7 +122,7 @@ func (r *rows) prune(b *record.Batch, value []byte) []byte {
 		}
 	}
 	r.buf, err = r.schema.Append(r.buf[:0], r.values)
-	if err != nil || len(r.buf) > len(value)-minSaving {
+	if err != nil || len(r.buf) > len(value)-MinSaving {
 		return value
 	}
 	return format.Copy(b, r.buf)

@@ -15,7 +15,7 @@ import (
 
 var (
 	members = []string{"a", `b"`}
-	padding = `"pad":"` + strings.Repeat("x", 2*minSaving) + `"`
+	padding = `"pad":"` + strings.Repeat("x", 2*MinSaving) + `"`
 )
 
 func objectPruner() func(string) string {

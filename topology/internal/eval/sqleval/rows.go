@@ -21,7 +21,7 @@ import (
 var rows = map[string]builder{
 	"HOP_STARTS": typed(hopStarts), "UNNEST_ROWS": withNulls(unnestRows), "RANKED_ROWS": withNulls(rankedRows),
 	"ROW_VERSION": withNulls(rowVersion), "VERSION_ROW": plain(versionRow), "ONLY_ROW": withNulls(onlyRow),
-	"CUMULATE_ENDS": typed(cumulateEnds),
+	"CUMULATE_ENDS": typed(cumulateEnds), keptMembersCall: typed(keptMembers),
 }
 
 // onlyRow is the result of a subquery that is used as a value. Its arguments are the value of one

@@ -115,6 +115,9 @@ func (s site) between() fast.Instruction {
 // in handles ints and strings, which are equal only if they are identical.
 func (s site) in() fast.Instruction {
 	x, elements := s.args[0], s.args[1:]
+	if lookUp := s.inSet(); lookUp != nil {
+		return lookUp
+	}
 	return func() bool {
 		kind, found := x.Value.Kind(), false
 		for _, element := range elements {
@@ -125,6 +128,44 @@ func (s site) in() fast.Instruction {
 		}
 		s.out.Value = row.OfBool(found)
 		return kind == row.IsInt || kind == row.IsString || s.general()
+	}
+}
+
+// minSet is the length of a list from which a hash table is faster than a comparison with each element.
+const minSet = 16
+
+// inSet returns the instruction for IN with a long list of constants that are all ints or all strings,
+// apart from nulls. It returns nil for any other list.
+func (s site) inSet() fast.Instruction {
+	x, elements := s.args[0], s.args[1:]
+	isVariable := func(e *expr.Expr) bool { return !e.Constant() }
+	if len(elements) < minSet || slices.ContainsFunc(s.e.Args[1:], isVariable) || s.e.ComparesTextWithNumber() {
+		return nil
+	}
+
+	kind := row.IsInt
+	if Storage(s.e.Args[0].Type) == row.String {
+		kind = row.IsString
+	}
+	set, ifAbsent := make(map[row.Value]bool, len(elements)), row.OfBool(false)
+	for _, element := range elements {
+		if element.Value.IsNull() {
+			ifAbsent = null
+		} else if element.Value.Kind() != kind {
+			return nil
+		}
+		set[element.Value] = true
+	}
+	return func() bool {
+		switch {
+		case x.Value.IsNull():
+			return s.out.Set(null, nil)
+		case x.Value.Kind() != kind:
+			return s.general()
+		case set[x.Value]:
+			return s.out.Set(row.OfBool(true), nil)
+		}
+		return s.out.Set(ifAbsent, nil)
 	}
 }
 

@@ -94,13 +94,14 @@ type Builder struct {
 // earlier instruction has the same name and operands. With an empty name, it always calls build.
 // Emit returns nil if an operand is nil, or if build returns nil.
 func (b *Builder) Emit(name string, build func(out *Register) Instruction, operands ...*Register) *Register {
-	key := name
+	text := []byte(name)
 	for _, r := range operands {
 		if r == nil {
 			return nil
 		}
-		key += fmt.Sprintf("\x00%p", r)
+		text = fmt.Appendf(text, "\x00%p", r)
 	}
+	key := string(text)
 	if r := b.known[key]; r != nil && name != "" {
 		return r
 	}
