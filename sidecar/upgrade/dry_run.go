@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/formats/schema/registry"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/internal/run/ahead"
 	"github.com/weirstream/weir/sidecar/internal/state/repair"
 )
@@ -51,17 +52,28 @@ func (r *Rebuild) count(ctx context.Context, last *checkpoint.Manifest, progress
 	if err := r.decideAgain(ctx, progress); err != nil {
 		return err
 	}
-	if err := r.prepareOperators(ctx, &s, last); err != nil {
+	err = r.replayAndCompare(ctx, &s, last, progress, false)
+	if failure.OfMergedRow(err) && ctx.Err() == nil {
+		return r.replayAndCompare(ctx, &s, last, progress, true)
+	}
+	return err
+}
+
+// replayAndCompare is one try of count, with the settings s. unmerged is ahead.Options.Unmerged.
+func (r *Rebuild) replayAndCompare(
+	ctx context.Context, s *settings.Settings, last *checkpoint.Manifest, progress Progress, unmerged bool,
+) error {
+	if err := r.prepareOperators(ctx, s, last); err != nil {
 		return err
 	}
-	appends, err := r.openAppendCheck(ctx, &s)
+	appends, err := r.openAppendCheck(ctx, s)
 	defer appends.close()
 	if err != nil {
 		return err
 	}
 	options := ahead.Options{
-		Settings: s, Catalog: r.job.Catalog, Request: r.request, Progress: progress, Operators: r.operators,
-		DryRun: true, Verifies: r.options.Verify, Stable: r.stable, Unsettled: r.unsettledTopics(last),
+		Settings: *s, Catalog: r.job.Catalog, Request: r.request, Progress: progress, Operators: r.operators,
+		DryRun: true, Verifies: r.options.Verify, Stable: r.stable, Unsettled: r.unsettledTopics(last), Unmerged: unmerged,
 	}
 	appends.attach(ctx, &options)
 	replay, err := ahead.Open(ctx, options, last)
@@ -72,6 +84,9 @@ func (r *Rebuild) count(ctx context.Context, last *checkpoint.Manifest, progress
 
 	progress("replaying the history to count the differences")
 	err = replay.CatchUp(ctx, last)
+	if failure.OfMergedRow(err) {
+		return err
+	}
 	r.stale, r.differing = replay.Stale, replay.Differing
 	// A snapshot with a filter can lack the large value that a later update leaves out.
 	hasStopped := failure.NeedsIntervention(err) && !errors.As(err, new(*repair.DoubtError))

@@ -16,6 +16,7 @@ import (
 	"github.com/weirstream/weir/internal/broker/scan"
 	"github.com/weirstream/weir/internal/contracts/verifying"
 	"github.com/weirstream/weir/internal/formats/tablestart"
+	"github.com/weirstream/weir/internal/report/multiset"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/revision"
 	"github.com/weirstream/weir/sidecar/internal/run/ahead"
@@ -55,6 +56,9 @@ type RebuildOptions struct {
 	// Compile returns the pipeline with its schemas registered, for a replay in this process. If it is nil,
 	// that replay uses the graph in the settings.
 	Compile func(context.Context) (*topology.Graph, error)
+
+	// suspects is nil except in the second pass of a verification; see Rebuild.withLaterCheckpoint.
+	suspects map[string]*multiset.Suspects
 }
 
 // Rebuild computes the state of a job again, and corrects its outputs.
@@ -142,6 +146,8 @@ type Rebuild struct {
 	loss *loss
 	// operators is nil until the replay of a verification begins.
 	operators verifying.ByOperator
+	// suspects has Result.Suspects of each append topic that a verification has compared.
+	suspects map[string]*multiset.Suspects
 }
 
 // PlanRebuild checks that the job can be rebuilt with the pipeline in the settings, and finds the

@@ -155,6 +155,11 @@ func (r *Rebuild) verify(ctx context.Context, progress Progress) error {
 		*r = *again
 		return r.verify(ctx, progress)
 	}
+	if again := r.withLaterCheckpoint(ctx); again != nil {
+		progress("some results match only records after the checkpoint, so the replay begins again, up to a later one")
+		*r = *again
+		return r.verify(ctx, progress)
+	}
 
 	counted := r.Differences
 	r.Differences = nil

@@ -3,12 +3,14 @@ package upgrade
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/internal/report/multiset"
 	"github.com/weirstream/weir/internal/report/verification"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
@@ -101,7 +103,7 @@ func (r *Rebuild) openAppendCheck(ctx context.Context, s *settings.Settings) (c 
 	for _, name := range names {
 		t, scope := &checkedTopic{name: name}, r.scopeOf(s.Graph, name)
 		t.Comparison, t.err = appended.Open(ctx, appended.Options{
-			Scope: scope, Client: c.client, Stable: r.stable[name], Dir: c.scratch.Dir(),
+			Scope: scope, Client: c.client, Stable: r.stable[name], Dir: c.scratch.Dir(), Previous: r.options.suspects[name],
 		})
 		c.topics, floor = append(c.topics, t), min(floor, scope.Floor())
 	}
@@ -146,6 +148,7 @@ func (r *Rebuild) finishAppendCheck(ctx context.Context, c *appendCheck, progres
 	}
 	own := slices.Concat(producersOf(r.verified), producersOf(latest))
 
+	r.suspects = map[string]*multiset.Suspects{}
 	for _, t := range c.topics {
 		var result *appended.Result
 		if t.err == nil {
@@ -155,10 +158,22 @@ func (r *Rebuild) finishAppendCheck(ctx context.Context, c *appendCheck, progres
 		if t.err != nil {
 			r.Differences = append(r.Differences, Difference{Topic: t.name, Shortfalls: []string{t.err.Error()}})
 		} else {
-			r.Differences = append(r.Differences, differenceOf(result))
+			r.Differences, r.suspects[t.name] = append(r.Differences, differenceOf(result)), result.Suspects
 		}
 	}
 	return context.Cause(ctx)
+}
+
+// withLaterCheckpoint returns the plan of a second pass, if a result has matched only a record after the
+// checkpoint. That pass tells whether the result is lost; see internal/report/multiset/suspects.go. It
+// returns nil if there is no such result, or no such plan. The result then stays in doubt.
+func (r *Rebuild) withLaterCheckpoint(ctx context.Context) *Rebuild {
+	o := r.options
+	if o.suspects != nil || !slices.ContainsFunc(slices.Collect(maps.Values(r.suspects)), (*multiset.Suspects).Any) {
+		return nil
+	}
+	o.suspects = r.suspects
+	return r.planAgain(ctx, o)
 }
 
 // differenceOf gives the examples of a result the form in which the caller of Count decodes them.

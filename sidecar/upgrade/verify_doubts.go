@@ -145,7 +145,11 @@ func (r *Rebuild) withOvertakenTables(ctx context.Context) *Rebuild {
 	if len(o.StoredRows) == len(r.options.StoredRows) {
 		return nil
 	}
+	return r.planAgain(ctx, o)
+}
 
+// planAgain returns the plan of a verification with other options, or nil if it could compare nothing.
+func (r *Rebuild) planAgain(ctx context.Context, o RebuildOptions) *Rebuild {
 	again, err := r.job.PlanRebuild(ctx, o)
 	if err != nil || again.Uncounted != "" {
 		return nil

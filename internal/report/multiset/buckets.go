@@ -10,7 +10,7 @@ const (
 	// bucketCount buffers of blockBytes each are in memory while records are added.
 	bucketCount, blockBytes = 256, 12 << 10
 	// classBits is the room for an entry's class, below its sample.
-	classBits = 3
+	classBits = 4
 )
 
 // foldedEntries is the number of entries whose groups fold holds in memory, at about 120 bytes each.
@@ -19,7 +19,8 @@ var foldedEntries int64 = 1 << 17
 
 // entry stands for one record.
 type entry struct {
-	// id is the hash by which records are grouped. row is that of a key's content, or 0.
+	// id is the hash by which records are grouped. row is that of a key's content with Options.ByKey, the
+	// timestamp with Options.ComparesTimes, and otherwise 0.
 	id, row uint64
 	class   Class
 	sample  sampleRef

@@ -1,24 +1,36 @@
 package multiset
 
-import "github.com/weirstream/weir/internal/report/verification"
+import (
+	"cmp"
+	"hash/maphash"
+
+	"github.com/weirstream/weir/internal/report/verification"
+)
 
 // This file decides what differs, for the records with one hash.
 
 // reporter adds the differences of a comparison to an output.
 type reporter struct {
 	*Comparison
-	output  *verification.Output
-	expired int64
+	Outcome
+	output *verification.Output
 }
 
 // copies counts the records with one content.
 type copies struct {
+	id    uint64
 	count [classes]int64
 	// actual and expected locate a sample of each side.
 	actual, expected sampleRef
+	// latest is the greatest timestamp of a Required record, and timely counts the Later ones up to it.
+	// times is the sum of the hashed timestamps of the Required records, less those of the Present and
+	// the timely ones. All three are 0 without Options.ComparesTimes.
+	latest, timely int64
+	times          uint64
 }
 
-func (c *copies) add(e entry) {
+func (r *reporter) addCopy(c *copies, e entry) {
+	c.id = e.id
 	c.count[e.class]++
 	switch {
 	case !e.class.isCounted():
@@ -27,28 +39,72 @@ func (c *copies) add(e entry) {
 	default:
 		c.actual = e.sample
 	}
+	if r.opts.ComparesTimes {
+		c.addTime(e.class, int64(e.row), maphash.Comparable(r.seed, e.row))
+	}
 }
 
-func (r *reporter) judgeCopies(c *copies) error {
-	n := &c.count
-	wanted := n[Required] + n[Expirable]
-	spare := n[Spare] + max(n[Earlier]-n[Optional], 0)
-	absent := max(wanted-n[Present]-n[Foreign]-spare, 0)
-	expired := min(absent, n[Expirable])
-	r.output.Equal += wanted - absent
-	r.expired += expired
-
-	own := max(n[Present]-wanted-max(n[Optional]-n[Earlier], 0), 0)
-	foreign := max(n[Foreign]-max(wanted-n[Present], 0), 0)
-	surplus := verification.Extra
-	if wanted+n[Optional] > 0 {
-		surplus = verification.Repeated
+func (c *copies) addTime(class Class, at int64, hash uint64) {
+	switch {
+	case class == Required:
+		c.latest, c.times = max(c.latest, at), c.times+hash
+	case class == Present:
+		c.times -= hash
+	case class == Later && at <= c.latest:
+		c.timely, c.times = c.timely+1, c.times-hash
 	}
+}
 
-	if err := r.count(absent-expired, verification.Missing, Required, noSample, c.expected); err != nil {
+// unmatched is a number of records for which a match is sought.
+type unmatched int64
+
+// match takes away as many records as it can, up to most, and returns their number.
+func (u *unmatched) match(most int64) int64 {
+	n := min(int64(*u), max(most, 0))
+	*u -= unmatched(n)
+	return n
+}
+
+func (r *reporter) judgeCopies(c *copies) error { return cmp.Or(r.judgeExpected(c), r.judgeActual(c)) }
+
+// judgeExpected finds the matches of the expected records in the range.
+func (r *reporter) judgeExpected(c *copies) error {
+	n := &c.count
+	left := unmatched(n[Required] + n[Expirable])
+	r.output.Equal += left.match(n[Present] + n[Foreign] + n[Spare])
+	crossed := left.match(n[Earlier] - n[Optional] - n[UnsureOptional])
+	r.output.Equal += crossed
+	if c.times == 0 && c.timely == int64(left) {
+		r.output.Equal += left.match(c.timely)
+	}
+	r.Expired += left.match(n[Expirable])
+
+	later := left.match(n[Later])
+	r.Unsure += left.match(n[Earlier] + n[UnsureEarlier] - n[Optional] - crossed)
+	if err := r.count(int64(left), verification.Missing, Required, noSample, c.expected); err != nil || later == 0 {
 		return err
 	}
-	if err := r.count(own, surplus, Present, c.actual, noSample); err != nil {
+	if r.opts.Previous.clears(c.id) {
+		r.output.Changing += later
+		return nil
+	}
+	r.Suspects.add(c.id)
+	return r.count(later, verification.Missing, Later, noSample, c.expected)
+}
+
+// judgeActual finds the matches of the actual records in the range.
+func (r *reporter) judgeActual(c *copies) error {
+	n := &c.count
+	wanted, own := n[Required]+n[Expirable], unmatched(n[Present])
+	foreign := max(n[Foreign]-(wanted-own.match(wanted)), 0)
+	crossed := own.match(n[Optional] - n[Earlier] - n[UnsureEarlier])
+	r.Unsure += own.match(n[Optional] + n[UnsureOptional] - n[Earlier] - crossed)
+
+	surplus := verification.Extra
+	if wanted+n[Optional]+n[UnsureOptional] > 0 {
+		surplus = verification.Repeated
+	}
+	if err := r.count(int64(own), surplus, Present, c.actual, noSample); err != nil {
 		return err
 	}
 	return r.count(foreign, surplus, Foreign, c.actual, noSample)
@@ -57,14 +113,14 @@ func (r *reporter) judgeCopies(c *copies) error {
 // lastRows has the last record of one key on each side.
 type lastRows struct {
 	actual, expected entry
-	// hasSpare is true if the key has a Spare record, and spareMatches if one equals the expected row.
-	hasSpare, spareMatches bool
+	// hasLater is true if the key has a Later record, and laterMatches if one equals the expected row.
+	hasLater, laterMatches bool
 }
 
 func (l *lastRows) add(e entry) {
 	switch {
-	case e.class == Spare:
-		l.hasSpare, l.spareMatches = true, l.spareMatches || e.row == l.expected.row
+	case e.class == Later:
+		l.hasLater, l.laterMatches = true, l.laterMatches || e.row == l.expected.row
 	case e.class.isExpected():
 		l.expected = e
 	default:
@@ -75,12 +131,12 @@ func (l *lastRows) add(e entry) {
 func (r *reporter) judgeRows(l *lastRows) error {
 	have, want := l.actual, l.expected
 	switch {
-	case have.row == want.row, l.spareMatches:
+	case have.row == want.row, l.laterMatches:
 		r.output.Equal += int64(min(want.row, 1))
-	case l.hasSpare && r.opts.IsCompacted:
+	case l.hasLater && r.opts.IsCompacted:
 		r.output.Changing++
 	case have.sample == noSample && want.class == Expirable:
-		r.expired++
+		r.Expired++
 	case have.row == 0:
 		return r.count(1, verification.Missing, have.class, noSample, want.sample)
 	case want.row == 0:
@@ -96,9 +152,12 @@ func (r *reporter) judgeRows(l *lastRows) error {
 func (r *reporter) count(n int64, f verification.Fault, cause Class, actual, expected sampleRef) error {
 	isExample := false
 	for range n {
-		if cause == Foreign {
+		switch cause {
+		case Foreign:
 			isExample = r.output.CountInDoubt(f, r.opts.Foreign) || isExample
-		} else {
+		case Later:
+			isExample = r.output.CountInDoubt(f, suspectDoubt) || isExample
+		default:
 			isExample = r.output.Count(f) || isExample
 		}
 	}

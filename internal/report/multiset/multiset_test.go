@@ -22,7 +22,7 @@ func newComparison(t *testing.T, o Options) *Comparison {
 // report returns the counts that are not zero.
 func report(t *testing.T, c *Comparison) (string, verification.Output) {
 	var o verification.Output
-	expired, err := c.Report(t.Context(), &o)
+	open, err := c.Report(t.Context(), &o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -32,8 +32,10 @@ func report(t *testing.T, c *Comparison) (string, verification.Output) {
 	}
 
 	var counts []string
-	names := strings.Fields("equal missing extra repeated different changing expired doubted")
-	for i, n := range []int64{o.Equal, o.Missing, o.Extra, o.Repeated, o.Different, o.Changing, expired, doubted} {
+	names := strings.Fields("equal missing extra repeated different changing expired unsure doubted")
+	for i, n := range []int64{
+		o.Equal, o.Missing, o.Extra, o.Repeated, o.Different, o.Changing, open.Expired, open.Unsure, doubted,
+	} {
 		if n > 0 {
 			counts = append(counts, fmt.Sprint(names[i], "=", n))
 		}
@@ -102,6 +104,14 @@ func TestClassesOfEqualRecords(t *testing.T) {
 		{[]Class{Optional, Earlier, Present}, "repeated=1"},
 		{[]Class{Optional, Foreign}, "repeated=1 doubted=1"},
 		{[]Class{Required, Present, Present, Foreign}, "equal=1 repeated=2 doubted=1"},
+		{[]Class{Required, Later}, "missing=1 doubted=1"},
+		{[]Class{Required, Present, Later}, "equal=1"},
+		{[]Class{Required, UnsureEarlier}, "unsure=1"},
+		{[]Class{UnsureOptional, Present}, "unsure=1"},
+		{[]Class{UnsureOptional, Earlier, Required}, "unsure=1"},
+		{[]Class{UnsureOptional, Earlier, Present}, "repeated=1"},
+		{[]Class{Optional, UnsureEarlier, Present}, "unsure=1"},
+		{[]Class{Optional, UnsureEarlier, Required}, "missing=1"},
 		{[]Class{Expirable}, "expired=1"},
 		{[]Class{Expirable, Required}, "missing=1 expired=1"},
 		{[]Class{Expirable, Required, Present}, "equal=1 expired=1"},
@@ -116,8 +126,47 @@ func TestClassesOfEqualRecords(t *testing.T) {
 	}
 }
 
+// addWords adds records such as "ra1", which has a class, a content and a timestamp.
+func addWords(c *Comparison, words string) *Comparison {
+	classes := map[byte]Class{'r': Required, 'p': Present, 'l': Later}
+	for word := range strings.FieldsSeq(words) {
+		c.AddAt(classes[word[0]], []byte(word[1:2]), nil, int64(word[2]))
+	}
+	return c
+}
+
+func TestOnlyItsTimestampProvesALaterRecord(t *testing.T) {
+	for words, want := range map[string]string{
+		"ra1 la1":                     "equal=1",
+		"ra1 ra2 ra3 pa2 la4 la3 la1": "equal=3",
+		"ra1 la2":                     "missing=1 doubted=1",
+		"ra1 ra3 pa3 la2":             "equal=1 missing=1 doubted=1",
+		"ra1 ra2 la2 la3":             "missing=2 doubted=2",
+	} {
+		if got, _ := report(t, addWords(newComparison(t, Options{ComparesTimes: true}), words)); got != want {
+			t.Errorf("%s: got %q, want %q", words, got, want)
+		}
+	}
+}
+
+func TestASecondComparisonDecidesOnTheSuspects(t *testing.T) {
+	first, err := addWords(newComparison(t, Options{}), "ra1 la2").Report(t.Context(), new(verification.Output))
+	if err != nil || !first.Suspects.Any() {
+		t.Fatalf("got %+v and %v", first, err)
+	}
+	for words, want := range map[string]string{
+		"ra1 pa2 rb3 lb4": "equal=1 changing=1",
+		"ra1 ra2 pa2":     "equal=1 missing=1",
+		"ra1 ra2 pa2 la3": "equal=1 missing=1 doubted=1",
+	} {
+		if got, _ := report(t, addWords(newComparison(t, Options{Previous: first.Suspects}), words)); got != want {
+			t.Errorf("%s: got %q, want %q", words, got, want)
+		}
+	}
+}
+
 func TestLastRowsOfAKey(t *testing.T) {
-	classes := map[byte]Class{'r': Required, 'e': Expirable, 'p': Present, 'f': Foreign, 's': Spare}
+	classes := map[byte]Class{'r': Required, 'e': Expirable, 'p': Present, 'f': Foreign, 's': Later}
 	// A word is a class and a value, or only a class for a tombstone.
 	for rows, want := range map[string]string{
 		"r1 p7 r2 p2":   "equal=1",

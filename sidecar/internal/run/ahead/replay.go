@@ -44,6 +44,9 @@ type Options struct {
 	// DryRun is true if the replay only shows what a rebuild would change. Compare requires it.
 	// Results for a new topic are then counted, whereas they would otherwise cause a NewTopicError.
 	DryRun bool
+	// Unmerged keeps the replay from merging changes. A dry run cannot repeat a part of its input. So
+	// after an error of a merged row, its caller must begin another one with Unmerged.
+	Unmerged bool
 	// Verifies makes Compare count only the rows that are certain to differ; see certain.go.
 	Verifies bool
 	// Operators is set only with Verifies.
@@ -92,7 +95,7 @@ type Replay struct {
 // The caller closes the result.
 func Open(ctx context.Context, o Options, last *checkpoint.Manifest) (*Replay, error) {
 	r := &Replay{opts: o, outputs: &outputs{dryRun: o.DryRun, topics: map[string]*Difference{}}}
-	r.Stale = map[string]int64{}
+	r.Stale, r.unmerged = map[string]int64{}, o.Unmerged
 	if o.Verifies {
 		r.outputs.suspects, r.Differing = newKeySets(o.Unsettled), map[string]repair.TableDoubt{}
 	}
@@ -199,19 +202,22 @@ func (r *Replay) CatchUp(ctx context.Context, last *checkpoint.Manifest) error {
 		if err == nil {
 			return r.check(ctx, last)
 		}
+		// A dry run would count the results since its last checkpoint a second time.
+		if ctx.Err() != nil || r.opts.DryRun {
+			return err
+		}
 		// Only a round that does not merge changes can tell which input record is to blame. Such a
 		// round has no merged rows, so this retry happens at most once.
-		if failure.OfMergedRow(err) && ctx.Err() == nil {
+		if failure.OfMergedRow(err) {
 			r.unmerged = true
 			continue
 		}
-		if failure.OfFunctionBacklog(err) && ctx.Err() == nil {
+		if failure.OfFunctionBacklog(err) {
 			r.overtakes = true
 			continue
 		}
-		// Give up after a cancellation, a round without a checkpoint, or an error that would recur.
-		// A dry run gives up too: it would count the results since the checkpoint a second time.
-		if ctx.Err() != nil || r.latest == before || r.opts.DryRun || failure.IsFinal(err) {
+		// Give up after a round without a checkpoint, or an error that would recur.
+		if r.latest == before || failure.IsFinal(err) {
 			return err
 		}
 		r.env.Settings.Logger.Warn("the replay has failed, and continues from its last checkpoint", "error", err)

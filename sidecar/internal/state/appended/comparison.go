@@ -31,6 +31,8 @@ type Options struct {
 	Stable []scan.Span
 	// Dir is the directory for temporary files.
 	Dir string
+	// Previous is Result.Suspects of a comparison at an earlier checkpoint, or nil.
+	Previous *multiset.Suspects
 }
 
 // Comparison compares one topic. ReadTopic adds the actual records, and a replay passes the expected
@@ -48,9 +50,6 @@ type Comparison struct {
 	retention retention
 	// isRekeyed is true if the format or the partitions of the keys have changed.
 	isRekeyed bool
-	// timesVary is true if a record can have another timestamp than its match in the replay. Only then may
-	// a record from before the compared time match a later one. It would otherwise hide an extra copy.
-	timesVary bool
 
 	// mu guards the following fields, and the buffers of contents, during the replay.
 	mu       sync.Mutex
@@ -65,6 +64,8 @@ type Result struct {
 	Output verification.Output
 	// Examples has the records of each of Output.Examples.
 	Examples []Example
+	// Suspects has the results whose records may have come only after the checkpoint.
+	Suspects *multiset.Suspects
 }
 
 // Example has the records of a difference. The one of an absent side is nil.
@@ -84,7 +85,10 @@ func Open(ctx context.Context, o Options) (c *Comparison, err error) {
 	c.ends, c.retention = c.written.Ends, readRetention(ctx, o.Client, c.Topic)
 	c.isRekeyed = c.Last.Written.Topic(c.Topic).Rekeyed > 0
 	c.isExact = c.isExact && !c.retention.hasAppendTimes
-	c.timesVary = c.retention.hasAppendTimes || c.use.JoinsStreams
+	c.timesVary = c.timesVary || c.retention.hasAppendTimes
+	if c.timesVary && c.Floor() != record.NoTime {
+		c.complete = max(c.complete, c.firstNeeded())
+	}
 	isFormer := func(t checkpoint.Topic) bool { return t.Topic == c.Topic && c.topic.ID.Replaces(t.ID) }
 	if slices.ContainsFunc(c.Last.Outputs, isFormer) {
 		c.from, c.ends = nil, nil
@@ -96,7 +100,7 @@ func Open(ctx context.Context, o Options) (c *Comparison, err error) {
 
 	c.records = multiset.New(multiset.Options{
 		Dir: o.Dir, ByKey: c.use.ByLastRows, IsCompacted: c.retention.isCompacted,
-		Foreign: "another producer has written these records",
+		ComparesTimes: c.comparesTimes(), Previous: o.Previous, Foreign: "another producer has written these records",
 		Describe: func(actual, expected []byte) verification.Example {
 			c.result.Examples = append(c.result.Examples, Example{recordOf(actual), recordOf(expected)})
 			return verification.Example{}
@@ -105,22 +109,34 @@ func Open(ctx context.Context, o Options) (c *Comparison, err error) {
 	return c, nil
 }
 
+// comparesTimes reports whether a record after the checkpoint is taken for a result with its timestamp. A
+// new record can have that timestamp too. So if the job has held no results back, which makes such a
+// match rare, a comparison at a later checkpoint is tried first.
+func (c *Comparison) comparesTimes() bool {
+	hasTimes := !c.use.HasOwnTimes && !c.retention.hasAppendTimes
+	return hasTimes && !c.isExact && !c.use.ByLastRows && (!c.isSettled() || c.opts.Previous != nil)
+}
+
 // Close removes the temporary files.
 func (c *Comparison) Close() { c.records.Close() }
 
 // findSpans sets c.spans, and notes what retention has deleted from them.
-func (c *Comparison) findSpans(ctx context.Context) (err error) {
+func (c *Comparison) findSpans(ctx context.Context) error {
 	if err := c.awaitMarkers(ctx); err != nil {
 		return err
 	}
-	recent := c.topic.Spans
-	if c.period != record.NoTime {
-		if recent, err = c.opts.Client.Since(ctx, c.topic, time.UnixMilli(c.period)); err != nil {
-			return err
-		}
+	recent, err := c.spansSince(ctx, c.period)
+	if err != nil {
+		return err
 	}
 	if err := c.noteEarlierRecords(ctx, recent); err != nil {
 		return err
+	}
+	// An earlier result must meet its own record, or it would pass for that of an extra one.
+	if c.timesVary {
+		if recent, err = c.spansSince(ctx, c.Floor()); err != nil {
+			return err
+		}
 	}
 
 	trimmed := map[int32]scan.Span{}
@@ -135,6 +151,14 @@ func (c *Comparison) findSpans(ctx context.Context) (err error) {
 		c.spans = append(c.spans, scan.Span{From: max(from, log.From), To: end})
 	}
 	return c.retention.readFirstRecords(ctx, c.opts.Client, c.topic, trimmed)
+}
+
+// spansSince returns the spans of the topic from a time on, which may be record.NoTime.
+func (c *Comparison) spansSince(ctx context.Context, at int64) ([]scan.Span, error) {
+	if at == record.NoTime {
+		return c.topic.Spans, nil
+	}
+	return c.opts.Client.Since(ctx, c.topic, time.UnixMilli(at))
 }
 
 // awaitMarkers waits a while until the records of the checkpoint are readable in all partitions.
@@ -219,8 +243,10 @@ func (c *Comparison) noteEarlierRecords(ctx context.Context, recent []scan.Span)
 func (c *Comparison) classOf(r *scan.Record, own []int64) multiset.Class {
 	at, isOwn := r.Timestamp.UnixMilli(), slices.Contains(own, r.ProducerID)
 	switch {
-	case at < c.since && !c.use.ByLastRows:
+	case at < c.since && !c.use.ByLastRows && isOwn && at >= c.complete:
 		return multiset.Earlier
+	case at < c.since && !c.use.ByLastRows:
+		return multiset.UnsureEarlier
 	// own lacks the oldest IDs, and those under which an earlier release has written only append topics.
 	case at < c.provable && (isOwn || r.Attrs.IsTransactional()):
 		return multiset.Spare
@@ -248,7 +274,7 @@ func (c *Comparison) addAll(ctx context.Context, cursor *scan.Cursor, classOf fu
 			c.mu.Lock()
 			for i := 0; i < len(records) && err == nil; i++ {
 				class := classOf(chunk[i])
-				c.leavesOut = c.leavesOut || class == multiset.Earlier && chunk[i].Timestamp.UnixMilli() >= c.period
+				c.leavesOut = c.leavesOut || isEarlier(class) && records[i].Timestamp >= c.period
 				err = c.add(ctx, class, &records[i])
 			}
 			c.mu.Unlock()
@@ -260,9 +286,13 @@ func (c *Comparison) addAll(ctx context.Context, cursor *scan.Cursor, classOf fu
 	return nil
 }
 
+func isEarlier(class multiset.Class) bool {
+	return class == multiset.Earlier || class == multiset.UnsureEarlier
+}
+
 func appendRecords(records []record.Record, fetched []*scan.Record) []record.Record {
 	for _, r := range fetched {
-		next := record.Record{Key: r.Key, Value: r.Value, Partition: r.Partition}
+		next := record.Record{Key: r.Key, Value: r.Value, Partition: r.Partition, Timestamp: r.Timestamp.UnixMilli()}
 		for _, h := range r.Headers {
 			next.Headers = append(next.Headers, record.Header{Key: []byte(h.Key), Value: h.Value})
 		}
@@ -272,7 +302,7 @@ func appendRecords(records []record.Record, fetched []*scan.Record) []record.Rec
 }
 
 func (c *Comparison) add(ctx context.Context, class multiset.Class, r *record.Record) error {
-	if class == ignored || class == multiset.Earlier && !c.timesVary || class == multiset.Optional && c.isExact {
+	if class == ignored || isEarlier(class) && !c.timesVary || class == multiset.Optional && c.isExact {
 		return nil
 	}
 	content, sample, err := c.contents.of(ctx, r)
@@ -280,7 +310,7 @@ func (c *Comparison) add(ctx context.Context, class multiset.Class, r *record.Re
 	case err != nil:
 		return err
 	case !c.use.ByLastRows:
-		c.records.Add(class, content, sample)
+		c.records.AddAt(class, content, sample, r.Timestamp)
 	case r.Value == nil:
 		c.records.AddRow(class, c.keyOf(class, r), nil, sample)
 	default:
@@ -315,23 +345,29 @@ func (c *Comparison) Expect(ctx context.Context, sources []topology.Source, reco
 			}
 		}
 
-		class := multiset.Required
-		switch {
-		case c.use.ByLastRows && c.mayBeDeleted(r):
-			class = multiset.Expirable
-		case c.use.ByLastRows:
-		case r.Timestamp < c.since && !c.timesVary:
-			class = ignored
-		case r.Timestamp < c.since, skipped != nil && r.Offset < offsetIn(skipped, r.Partition):
-			class = multiset.Optional
-		case c.mayBeDeleted(r):
-			class = multiset.Expirable
-		}
-		if err := c.add(ctx, class, r); err != nil {
+		isSkipped := skipped != nil && r.Offset < offsetIn(skipped, r.Partition)
+		if err := c.add(ctx, c.classOfResult(r, isSkipped), r); err != nil {
 			return fmt.Errorf("comparing topic %s: %w", c.Topic, err)
 		}
 	}
 	return nil
+}
+
+// classOfResult returns the class of a result of the replay. isSkipped is true if the query has skipped
+// its input record.
+func (c *Comparison) classOfResult(r *record.Record, isSkipped bool) multiset.Class {
+	isInRange := c.use.ByLastRows || r.Timestamp >= c.since && !isSkipped
+	switch {
+	case isInRange && c.mayBeDeleted(r):
+		return multiset.Expirable
+	case isInRange:
+		return multiset.Required
+	case !c.timesVary && r.Timestamp < c.since:
+		return ignored
+	case c.timesVary && (isSkipped || r.Timestamp < c.complete || c.retention.isCompacted || c.mayBeDeleted(r)):
+		return multiset.UnsureOptional
+	}
+	return multiset.Optional
 }
 
 // mayBeDeleted reports whether retention may have deleted a result from the topic.
@@ -357,7 +393,7 @@ func (c *Comparison) Finish(ctx context.Context, own []int64) (*Result, error) {
 		return nil, err
 	}
 	o := &c.result.Output
-	expired, err := c.records.Report(ctx, o)
+	open, err := c.records.Report(ctx, o)
 	if err != nil {
 		return nil, err
 	}
@@ -367,9 +403,14 @@ func (c *Comparison) Finish(ctx context.Context, own []int64) (*Result, error) {
 		o.Skip("some records have times before %s, and the job may have skipped input of those times%s",
 			textOf(c.since), sinceAdvice)
 	}
-	if expired > 0 {
-		o.Skip("Kafka has deleted the first records of the topic, so %d results were not found%s", expired, sinceAdvice)
+	if open.Expired > 0 {
+		o.Skip("Kafka has deleted the first records of the topic, so %d results were not found%s", open.Expired, sinceAdvice)
 	}
+	if open.Unsure > 0 {
+		o.Skip("%d records may be extra or missing, or may belong to equal ones from before the compared period, "+
+			"which cannot be checked; another --since may tell", open.Unsure)
+	}
+	c.result.Suspects = open.Suspects
 	c.addDoubts(o)
 	c.addNotes(o)
 	return &c.result, nil
@@ -409,7 +450,7 @@ func (c *Comparison) readTail(ctx context.Context, own []int64) error {
 		if isForeign(r) {
 			return ignored
 		}
-		return multiset.Spare
+		return multiset.Later
 	})
 }
 

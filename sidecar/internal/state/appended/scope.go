@@ -30,6 +30,10 @@ import (
 // estimateMargin allows for deleted input records that were later than the horizon assumes.
 const estimateMargin = time.Minute
 
+// crossingMargin is how far before the period the replay must be complete, if a record can have another
+// timestamp than its result. An earlier result cannot prove a record of the period.
+const crossingMargin = time.Hour
+
 // Facts are what decides the scope of a topic.
 type Facts struct {
 	Graph *topology.Graph
@@ -63,6 +67,11 @@ type Scope struct {
 	// period is when the records that the user asks for begin. No record before since is compared. A
 	// record of the job before provable may have no result in the replay.
 	period, since, provable int64
+	// complete is the time from which the replay has just the results that the job has written.
+	complete int64
+	// timesVary is true if a record can have another timestamp than its match in the replay. Only then may
+	// a record from before the compared time match a later one. It would otherwise hide an extra copy.
+	timesVary bool
 	// isExact is true if no record outside the range can be the match of one inside.
 	isExact bool
 	// shortfalls say which records of the period are not compared.
@@ -73,7 +82,7 @@ type Scope struct {
 func ScopeOf(f Facts) *Scope {
 	s := &Scope{
 		Facts: f, use: topology.AppendUseOf(f.Graph, f.Topic), written: f.Last.Written.AppendedTo(f.Topic),
-		period: record.NoTime, provable: record.NoTime,
+		period: record.NoTime, since: record.NoTime, provable: record.NoTime,
 	}
 	if s.written == nil {
 		s.Obstacle = "the job's last checkpoint lacks the offsets of the topic; verify once the job runs this release"
@@ -82,13 +91,12 @@ func ScopeOf(f Facts) *Scope {
 	if !f.Since.IsZero() && !s.use.HasOwnTimes {
 		s.period = f.Since.UnixMilli()
 	}
-	s.since, s.from = s.period, s.written.Start.From
+	s.from, s.timesVary = s.written.Start.From, s.use.JoinsStreams
 	s.before = "the records before " + textOf(s.written.Start.Time.UnixMilli()) + " are from an earlier script or job"
 
 	// A record that was redriven can have its result after the original's place.
 	hasDeadLetters := slices.ContainsFunc(f.Graph.Outputs(nil), func(t string) bool { return f.Graph.SinkOf(t) == nil })
-	s.isExact = !topology.UseOf(f.Graph, f.Topic).Waits && !hasDeadLetters &&
-		f.Last.Written.SettledFor(f.Topic).Checkpoint == f.Last.Checkpoint
+	s.isExact = !topology.UseOf(f.Graph, f.Topic).Waits && !hasDeadLetters && s.isSettled()
 
 	if f.Savepoint != nil {
 		s.startAtSavepoint()
@@ -98,7 +106,12 @@ func ScopeOf(f Facts) *Scope {
 	if !f.Horizon.IsZero() {
 		s.allowForLoss()
 	}
+	s.complete, s.since = max(s.since, s.provable), max(s.since, s.period)
 	return s
+}
+
+func (s *Scope) isSettled() bool {
+	return s.Last.Written.SettledFor(s.Topic).Checkpoint == s.Last.Checkpoint
 }
 
 // startAtSavepoint sets the scope of a replay that has the state which the job had.
@@ -204,26 +217,35 @@ const sinceAdvice = "; a later --since checks only a recent period"
 func textOf(millis int64) string { return time.UnixMilli(millis + 999).UTC().Format(time.RFC3339) }
 
 // Floor returns the latest time up to which no input record can affect a compared record. It is
-// record.NoTime if the replay needs all input.
+// record.NoTime if the replay needs all input. Call it after Open, which reads the topic's settings.
 func (s *Scope) Floor() int64 {
 	if s.period == record.NoTime || s.Savepoint != nil || s.use.FromTables {
 		return record.NoTime
 	}
-	for back := time.Second.Milliseconds(); back < s.since; back *= 2 {
+	first := s.firstNeeded()
+	for back := time.Second.Milliseconds(); back < first; back *= 2 {
 		unread := map[string]int64{}
 		for _, source := range s.Graph.Sources {
 			if !source.Shape.Table {
-				unread[source.Name] = s.since - back
+				unread[source.Name] = first - back
 			}
 		}
 		switch reach := topology.ReachOf(s.Graph, s.Topic, unread, record.NoTime); {
 		case reach == nil || reach.Obstacle != "":
 			return record.NoTime
-		case reach.Time < s.since:
-			return s.since - back
+		case reach.Time < first:
+			return first - back
 		}
 	}
 	return record.NoTime
+}
+
+// firstNeeded returns the time of the first result that the comparison of a period needs.
+func (s *Scope) firstNeeded() int64 {
+	if s.timesVary {
+		return s.since - crossingMargin.Milliseconds()
+	}
+	return s.since
 }
 
 // skippedIn returns the first offsets of a source in the plan whose results are compared, or nil. A
