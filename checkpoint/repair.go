@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/weirstream/weir/internal/remote/store/contract"
 	"github.com/weirstream/weir/record"
@@ -76,6 +77,10 @@ type Repair struct {
 	// Exact is true if the replay must end exactly where the former pipeline stopped, because
 	// appended records or kept queries continue from there.
 	Exact bool `json:"exact,omitempty"`
+	// DelayedUntil is zero unless the pipeline delays records by the wall clock. During a pause and the
+	// replay of a rebuild, that clock stays at this time. The pause thus writes the records that are due
+	// by then, and the replay keeps all others in its state. It is part of plan version 6.
+	DelayedUntil time.Time `json:"delayed_until,omitzero"`
 	// Remaining is the number of input offsets before the cut.
 	Remaining int64 `json:"remaining,omitempty"`
 	// Doubts are signs that the replay has not read the input as the job did.

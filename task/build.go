@@ -247,7 +247,7 @@ func buildStep(s *Subtask, i int, st topology.Step) (err error) {
 	}
 	s.steps[i].parted, _ = s.steps[i].operator.(topology.Parted)
 	_, holds := s.steps[i].operator.(recordHolder)
-	s.steps[i].holdsRecords = holds && s.opts.Finite
+	s.steps[i].holdsRecords, s.steps[i].isStopped = holds && s.opts.Finite, holds && !s.opts.DelayedUntil.IsZero()
 	if st.Timed {
 		s.steps[i].timed, _ = s.steps[i].operator.(verb.Timed)
 	}

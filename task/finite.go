@@ -17,8 +17,11 @@ func (s *Subtask) Seal() { s.commands.sealed.CompareAndSwap(nil, new(s.opts.Now(
 // them, and Seal does not stop the clock of that operator.
 type recordHolder interface{ AlarmsHoldRecords() }
 
-// operatorNow is the wall clock of a step. It stays at the time of Seal.
+// operatorNow is the wall clock of a step. It stays at the time of Seal, or at Options.DelayedUntil.
 func (s *Subtask) operatorNow(st *step) time.Time {
+	if st.isStopped {
+		return s.opts.DelayedUntil
+	}
 	if at := s.commands.sealed.Load(); at != nil && !st.holdsRecords {
 		return *at
 	}
@@ -28,8 +31,8 @@ func (s *Subtask) operatorNow(st *step) time.Time {
 // noteAlarm takes the next alarm of a step that has just advanced, which may be zero. It returns the
 // time at which the subtask must wake for that alarm, or zero.
 func noteAlarm(s *Subtask, st *step, alarm time.Time) time.Time {
-	if !st.holdsRecords && s.commands.sealed.Load() != nil {
-		return time.Time{} // Seal has stopped the operator's clock, so no alarm can become due
+	if st.isStopped || !st.holdsRecords && s.commands.sealed.Load() != nil {
+		return time.Time{} // the operator's clock is stopped, so no alarm can become due
 	}
 	if st.holdsRecords && st.settled && !alarm.IsZero() {
 		st.settled = false

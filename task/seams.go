@@ -422,6 +422,9 @@ type Options struct {
 	// input (repair.go). The watermark of each partition ends at the one stored in its position,
 	// and the subtask sets Report.Settled.
 	Cut []record.Position
+	// DelayedUntil, unless it is zero, is the time at which the wall clock stays for the operators that
+	// delay records by it. A rebuild sets it.
+	DelayedUntil time.Time
 	// ActiveAtCut is set for a replay that runs beside the job, and whose cut is only an interim
 	// one. It lists the partitions of Cut that still get records, and so must not count as idle.
 	// Records that wait for those partitions do not keep a checkpoint from being settled.

@@ -25,6 +25,8 @@ type step struct {
 	// holdsRecords is true for a recordHolder in a job with Options.Finite. waitLogged is true once the
 	// log has said that the job waits for it.
 	holdsRecords, waitLogged bool
+	// isStopped is true for a recordHolder in a job with Options.DelayedUntil.
+	isStopped bool
 	// advanced is true if a timed operator has had no record since its last call of Advance. If it
 	// is false, a barrier first has Advance called, because a record may have become due (settle.go).
 	// awaitsTTL and awaitsLoad are true if that call has left records that wait for a TTL or a loading

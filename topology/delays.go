@@ -11,7 +11,7 @@ import (
 )
 
 // The replay of weir verify lets exactly those delayed records leave that have left the job; see
-// package verifying. This file has the facts about a graph that it needs for that.
+// package verifying. A rebuild stops their clock. This file has the facts about a graph that both need.
 
 // DelaysByWallClock reports whether an operator of g holds records until a time on the wall clock.
 func DelaysByWallClock(g *Graph, operator string) bool {
@@ -21,6 +21,22 @@ func DelaysByWallClock(g *Graph, operator string) bool {
 func delaysByWallClock(o *dag.OperatorNode) bool {
 	state, isDelay := o.Compiled.State.(*delay.State)
 	return isDelay && !state.Timed
+}
+
+// HasWallClockDelays reports whether any operator of g holds records until a time on the wall clock.
+func HasWallClockDelays(g *Graph) bool {
+	return slices.ContainsFunc(g.Operators, func(o OperatorNode) bool { return delaysByWallClock(&o) })
+}
+
+// describeDelay returns the meaning of the time until which o holds records, if it is such an operator.
+func describeDelay(o *dag.OperatorNode) (parts []string) {
+	if !delaysByWallClock(o) {
+		return nil
+	}
+	for _, x := range o.Expressions {
+		parts = append(parts, "until "+dag.MeaningOf(&o.In, x.Program))
+	}
+	return parts
 }
 
 // VisitDelayed visits the key and the time of each record in a stored entry of such an operator.

@@ -39,7 +39,12 @@ type TopicUse struct {
 	// decide when they are written. It is compared in the same way as Keys.
 	Waits  bool
 	Timing string
+	// delays describes the times until which records wait for the wall clock.
+	delays []string
 }
+
+// Schedule describes all that decides when results are written: Timing, and the delays by the wall clock.
+func (u TopicUse) Schedule() string { return u.Timing + describeSet(u.delays) }
 
 // UseOf describes how the sinks of g write a topic. The topic has upserts only if all sinks that
 // name it write rows by key, and no sink with a pattern may write it too.
@@ -130,6 +135,7 @@ func (u *TopicUse) addTiming(g *dag.Graph, upstream map[string]bool) {
 			u.Waits = u.Waits || o.Keyed || o.Rows != nil || o.Order != nil
 			followsTime = followsTime || o.FollowsTime()
 			parts = append(parts, windowOptions(steps.Of(g, o))...)
+			u.delays = append(u.delays, describeDelay(o)...)
 		}
 	}
 

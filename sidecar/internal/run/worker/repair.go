@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -26,6 +27,16 @@ func (dep *Deployment) cut() []record.Position {
 		return r.Cut
 	}
 	return nil
+}
+
+// delayedUntil returns task.Options.DelayedUntil. The clock runs again once the job writes results. A
+// verification knows each record that the job holds, and so needs no such time.
+func (dep *Deployment) delayedUntil() time.Time {
+	r := dep.deploy.Repair
+	if r == nil || dep.env.Verified != nil || r.In(checkpoint.Correcting) && dep.env.Bystander == nil {
+		return time.Time{}
+	}
+	return r.DelayedUntil
 }
 
 // addCorrector restores the corrector of a subtask. It returns nil unless a repair is replaying or

@@ -160,6 +160,6 @@ func HadOptions(g *topology.Graph, topic string, s *checkpoint.Savepoint, last *
 	if q := last.Written.Query(topic); options == "" && q.Edited < s.Checkpoint {
 		options = q.Options
 	}
-	return (timing == "" || timing == short(topology.UseOf(g, topic).Timing)) &&
+	return (timing == "" || timing == short(topology.UseOf(g, topic).Schedule())) &&
 		(options == "" || options == short(topology.QueryOptions(g, topic)))
 }

@@ -79,7 +79,8 @@ func (j *Job) sinkTopics() (list []sinkTopic) {
 
 		use := topology.UseOf(g, t.Topic)
 		is := checkpoint.WrittenTopic{
-			Topic: t.Topic, Keys: short(fmt.Sprint(t.Partitions, " ", use.Keys)), Waits: use.Waits, Timing: short(use.Timing),
+			Topic: t.Topic, Keys: short(fmt.Sprint(t.Partitions, " ", use.Keys)), Waits: use.Waits,
+			Timing: short(use.Schedule()),
 		}
 		if was := j.Last.Written.Topic(t.Topic); was.Keys != "" && includes(j.Last.Outputs, t) {
 			is.Rekeyed = was.Rekeyed

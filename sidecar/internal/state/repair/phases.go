@@ -109,7 +109,11 @@ func (o Orders) Next(r *checkpoint.Repair) *checkpoint.Repair {
 		}
 		return &next
 	case o.Pauses():
-		return &checkpoint.Repair{ID: o.Request.ID, Phase: checkpoint.Pausing, Exact: true, Done: r != nil && r.Done}
+		pause := &checkpoint.Repair{ID: o.Request.ID, Phase: checkpoint.Pausing, Exact: true}
+		if r != nil {
+			pause.Done, pause.DelayedUntil = r.Done, r.DelayedUntil
+		}
+		return pause
 	}
 	return nil
 }

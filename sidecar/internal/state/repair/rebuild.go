@@ -124,7 +124,7 @@ func (j *Job) PlanRebuild(
 	}
 
 	plan = &Rebuild{Repair: &checkpoint.Repair{
-		ID: request.ID, Phase: checkpoint.Replaying, Outputs: j.Corrections(from),
+		ID: request.ID, Phase: checkpoint.Replaying, Outputs: j.Corrections(from), DelayedUntil: j.delayedUntil(),
 		Rebuilding: &checkpoint.Rebuilding{
 			Revision: request.Revision, Unchanged: j.Last.Written.Revision == request.Revision, Basis: j.basis(),
 		},
@@ -234,8 +234,8 @@ func (j *Job) silence(plan *Rebuild) error {
 
 		was := j.Last.Written.Topic(name)
 		if was.Timing != t.written.Timing {
-			return refuse("a window or a watermark has changed before topic %s, whose appended records would "+
-				"then be lost or repeated; give its sink a new topic or a primary key", name)
+			return refuse("a window or a watermark has changed before topic %s, or the time of a DELAY, so its appended "+
+				"records would be lost or repeated; give its sink a new topic or a primary key", name)
 		}
 		plan.Exact = true
 		waits = waits || was.Waits

@@ -115,6 +115,7 @@ func (at *Point) endAtCut(ctx context.Context, job *repair.Job, scope *checkpoin
 	if err := job.Fit(ctx, at.Repair, at.WrittenBefore); err != nil {
 		return err
 	}
+	job.StopDelays(at.Repair)
 	at.Ends = repair.Ends(at.Repair.Cut)
 	at.skipKeptInput()
 	// The correctors have stored state only if the last checkpoint belongs to the same repair.

@@ -60,8 +60,7 @@ func compile(c *verb.Compiler) verb.Compiled {
 	if !state.Timed {
 		compiled.Traits.Nondeterminism = &verb.Nondeterminism{
 			Kind: ordering.WallClockTimers, Cause: section,
-			Text: "Records leave by the wall clock. In a replay, those whose time has passed leave as they arrive. " +
-				"An existing append topic never gets those whose time comes while a rebuild has paused the job.",
+			Text: "Records leave by the wall clock. In a replay, those whose time has passed leave as they arrive.",
 		}
 	}
 	return compiled
@@ -90,7 +89,8 @@ func (t releaseTimes) of(r *record.Record) (int64, error) {
 // holder is the operator for an input without event time.
 type holder struct{ *keyed.Operator }
 
-// AlarmsHoldRecords makes a bounded run wait until all records have left; see task/finite.go.
+// AlarmsHoldRecords makes a bounded run wait until all records have left, and a rebuild stop the clock;
+// see task/finite.go.
 func (holder) AlarmsHoldRecords() {}
 
 // byWallClock is the keyed.Handler for an input without event time.
