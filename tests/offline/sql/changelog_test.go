@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -47,6 +48,8 @@ type changelogJob struct {
 	eventJob
 	rows    map[int]changedRow
 	changes []rowChange
+	// at, unless it is 0, is the timestamp of the next records.
+	at int64
 }
 
 func startChangelog(t *testing.T, script string, random *rand.Rand) *changelogJob {
@@ -88,7 +91,7 @@ func (j *changelogJob) note(op string, id int, r changedRow) {
 
 func (j *changelogJob) write(topic string, id int, r record.Record) {
 	if slices.Contains(j.Options().Graph.Inputs(nil), topic) {
-		r.Partition, r.Timestamp = int32(id%eventPartitions), j.Now().UnixMilli()-j.random.Int64N(120_000)
+		r.Partition, r.Timestamp = int32(id%eventPartitions), cmp.Or(j.at, j.Now().UnixMilli()-j.random.Int64N(120_000))
 		_, err := j.Append(topic, r)
 		must(j.t, err)
 	}
@@ -117,10 +120,12 @@ func (j *changelogJob) live(script, table string) {
 	}
 }
 
-func (j *changelogJob) result() map[int]int {
+func (j *changelogJob) result() map[int]int { return j.resultIn("res") }
+
+func (j *changelogJob) resultIn(topic string) map[int]int {
 	must(j.t, j.Finish(j.t.Context()))
 	got := map[int]int{}
-	for _, text := range compactedTopic(j.Job, "res") {
+	for _, text := range compactedTopic(j.Job, topic) {
 		var row struct{ K, N int }
 		must(j.t, json.Unmarshal([]byte(text), &row))
 		got[row.K] = row.N
@@ -288,6 +293,97 @@ INSERT INTO res SELECT id, n FROM FROM_CHANGELOG(TABLE delayed PARTITION BY id)`
 		}
 		if got, want := j.result(), j.nByID(); !maps.Equal(got, want) {
 			t.Errorf("seed %d: got %v, want %v", seed, got, want)
+		}
+	}
+}
+
+// datedChanges has a table with event time, of which sameTimes changes many rows at each time.
+const datedChanges = keepsForever + changelogTables + `
+CREATE TABLE dated (id INT PRIMARY KEY, g INT, n INT, ts TIMESTAMP_LTZ(3) METADATA FROM 'timestamp',
+  WATERMARK FOR ts AS ts - INTERVAL '3' MINUTE) ` + upserts + `'rows');
+CREATE VIEW kept AS SELECT id, n, ts FROM dated WHERE id >= 0;
+CREATE VIEW changes AS SELECT op, id, n, rowtime FROM TO_CHANGELOG(input => TABLE kept, on_time => DESCRIPTOR(ts));
+`
+
+const countsByDay = "INSERT INTO res SELECT id, COUNT(*) FROM TUMBLE(changes, rowtime, INTERVAL '1' DAY) " +
+	"GROUP BY id, window_start, window_end;"
+
+// sameTimes runs a script over changes whose times are equal or ascend.
+func sameTimes(t *testing.T, script string, seed uint64) *changelogJob {
+	j := startChangelog(t, datedChanges+script, rand.New(rand.NewPCG(seed, 0)))
+	j.random = rand.New(rand.NewPCG(seed, 1))
+	for step := range int64(3) {
+		j.at = 1_700_000_000_000 + step
+		j.changeSome(40)
+	}
+	return j
+}
+
+func TestAWindowGetsEachOfTheChangesWithOneTime(t *testing.T) {
+	const audit = "INSERT INTO audit SELECT op, id, n FROM changes;"
+	for seed, script := range []string{countsByDay, countsByDay + audit, "SET 'weir.order' = 'time';" + audit} {
+		j := sameTimes(t, script, uint64(seed))
+		j.crash()
+		got := j.result()
+		if want := j.changesByID(); strings.Contains(script, countsByDay) && !maps.Equal(got, want) {
+			t.Errorf("%s: got %v, want %v", script, got, want)
+		}
+		if got, want := len(j.Output("audit")), len(j.changes); strings.Contains(script, audit) && got != want {
+			t.Errorf("%s: got %d changes, want %d", script, got, want)
+		}
+	}
+}
+
+func TestListingTheChangesOfATableLeavesItsTemporalJoinAlone(t *testing.T) {
+	const join = "INSERT INTO audit SELECT f.op, f.event, d.n FROM feed f " +
+		"LEFT JOIN dated FOR SYSTEM_TIME AS OF f.ts d ON d.id = f.id;"
+	var results [2][]string
+	for i, script := range []string{join, join + countsByDay} {
+		j := sameTimes(t, script, 1)
+		must(t, j.Finish(t.Context()))
+		for _, r := range j.Output("audit") {
+			results[i] = append(results[i], string(r.Value))
+		}
+		slices.Sort(results[i])
+	}
+	if len(results[0]) == 0 || !slices.Equal(results[0], results[1]) {
+		t.Errorf("got %v, want %v", results[1], results[0])
+	}
+}
+
+// A delete has only its key, and n = 10 * id + g is the key of the sink unless that is id.
+func TestAFeedWithBareDeletesFillsSinksWithAnyKey(t *testing.T) {
+	const tables = keepsForever + changelogTables + `
+CREATE TABLE strict (op STRING NOT NULL, id INT NOT NULL, n INT NOT NULL)
+  WITH ('connector' = 'kafka', 'format' = 'json', 'topic' = 'feed');
+CREATE TABLE db (k INT PRIMARY KEY, n BIGINT NOT NULL)
+  WITH ('connector' = 'jdbc', 'url' = 'postgres://db.invalid/shop', 'table-name' = 'db', 'topic' = 'db');
+`
+	for _, sink := range []string{"res", "db"} {
+		for seed, key := range []string{"id", "n"} {
+			script := tables + "INSERT INTO " + sink + " SELECT " + key + ", n FROM FROM_CHANGELOG(TABLE strict PARTITION BY id)"
+			j, rows := startChangelog(t, script, rand.New(rand.NewPCG(uint64(seed), 0))), map[int]int{}
+			for step := range 120 {
+				id := j.random.IntN(12)
+				rows[id] = 10*id + j.random.IntN(3)
+				value := fmt.Appendf(nil, `{"op":"UPDATE_AFTER","id":%d,"n":%d}`, id, rows[id])
+				if j.random.IntN(3) == 0 {
+					value = fmt.Appendf(nil, `{"op":"DELETE","id":%d}`, id)
+					delete(rows, id)
+				}
+				j.write("feed", id, record.Record{Value: value})
+				if step%30 == 0 {
+					j.crash()
+				}
+			}
+
+			want := map[int]int{}
+			for id, n := range rows {
+				want[[]int{id, n}[seed]] = n
+			}
+			if got := j.resultIn(sink); !maps.Equal(got, want) {
+				t.Errorf("%s by %s: got %v, want %v", sink, key, got, want)
+			}
 		}
 	}
 }

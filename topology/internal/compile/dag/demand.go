@@ -44,6 +44,9 @@ type Demand struct {
 	AsOf, Current bool
 	// Windows is true if the rows of a table reach the verb window_rows.
 	Windows bool
+	// Listed is true if the changes of a table reach the verb to_changelog, directly or through steps that
+	// handle each row alone.
+	Listed bool
 	// TableDeletes is true if the stream's tombstones are meant to delete rows of a table downstream.
 	// SinkDeletes is true if they are meant to reach a sink. See addDeletes.
 	TableDeletes, SinkDeletes bool
@@ -105,6 +108,7 @@ func (d *Demand) addReader(o *OperatorNode, side int, hasTTL bool) {
 	d.kafkaTime = d.kafkaTime || o.Demand.kafkaTime || o.readsKafkaTime()
 	d.Order = d.Order || o.needsOrder(side)
 	d.History = d.History || o.needsHistory(side)
+	d.Listed = d.Listed || o.listsChanges()
 	d.addVersionReader(o, side)
 	if o.PassesTombstones() {
 		d.addDeletes(o)
@@ -112,6 +116,24 @@ func (d *Demand) addReader(o *OperatorNode, side int, hasTTL bool) {
 	d.addJoinReader(o, side)
 	// Only a sole reader can take over the validation, so a second reader resets scanned.
 	d.scanned, d.read = !d.read && o.scansForInput(), true
+}
+
+// listsChanges reports whether each change of the input of o becomes a record, in o or downstream.
+func (o *OperatorNode) listsChanges() bool {
+	isLister := o.In.Table && o.Compiled.Tables == verb.Changes && !o.Keyed && o.Rows == nil
+	return isLister || o.PassesTable() && o.Demand.Listed
+}
+
+// EmitsEachChange reports whether the stage Rows of a source or an operator must emit the changes of a key
+// with the same due time one by one. That holds only where each comes from one record of a stream. The net
+// change of a join, a ranking or a step over a table hides rows that never existed, on which readers rely.
+func (g *Graph) EmitsEachChange(owner string) bool {
+	if o := g.Operator(owner); o != nil {
+		isRanking := o.Op == TopN && !o.Compiled.Traits.Ranked.Latest
+		return o.Demand.Listed && o.Sides == nil && !o.In.Table && o.Merger() == nil && !isRanking
+	}
+	s := g.Source(owner)
+	return s != nil && s.Demand.Listed
 }
 
 // LooksUpTopic reports whether o looks up the current rows of a table that is no file.

@@ -93,11 +93,14 @@ func (s *StageNode) Operator(ctx OperatorContext) (verb.Operator, error) {
 	c.Timed = s.In.Timed
 
 	o, err := s.Build(c)
-	// Attach, Squeeze, Borrow and Assemble do nothing unless o is the operator of a stage Rows, so they
+	// The following calls do nothing unless o is the operator of a stage Rows, so they
 	// may run before err is checked. Dates may be nil.
 	s.Dates.Attach(o)
 	if s.Squeezes {
 		stage.Squeeze(o, &s.In)
+	}
+	if ctx.setup.Listed {
+		stage.EmitEachChange(o)
 	}
 	// With Borrowed, the verb before this stage is a top, whose state has the same rows. The stage
 	// then uses those and stores no second copy; see ranked.go.

@@ -140,6 +140,8 @@ type StepSetup struct {
 	// and has its Kafka timestamp. The lookup can then tell by the timestamps whether a row changed
 	// before or after the record.
 	EachChange bool
+	// Listed is Graph.EmitsEachChange for a stage.
+	Listed bool
 	// A star is a group of foreign-key joins that store their common left table only once; see
 	// package runtime/star. Star is set for the stage Rows that assembles their results. Answer is
 	// set for each of the joins, and encodes the right row that the join sends to that stage.

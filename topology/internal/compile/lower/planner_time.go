@@ -73,9 +73,11 @@ func (p *planner) stage(owner string, node *dag.StageNode, s *stream, v dag.Vali
 	name := owner + node.Suffix
 	in := *p.move(name, s, mainRoute)
 	in.shape = node.In
+	listed := p.graph.EmitsEachChange(owner)
+	build := dag.Configure(node.Operator, func(s *dag.StepSetup) { s.Listed = listed })
 	return p.append(&in, physical.Step{
 		Name: name, Role: node.Role, Does: node.Does, Keyed: true, Timed: true,
-		New:   withStamps(p.setUp(p.marked(name, p.pruned(name, 0, &node.In, node.Operator)), v, &node.In), stamps),
+		New:   withStamps(p.setUp(p.marked(name, p.pruned(name, 0, &node.In, build)), v, &node.In), stamps),
 		Takes: " by " + dag.KeyPhrase(node.In.KeyedBy(), dag.Meaning(&node.In, dag.RecordKey)),
 	})
 }

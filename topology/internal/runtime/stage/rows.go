@@ -21,8 +21,8 @@ import (
 
 // This file has the core of the stage Rows: the stored form of a row, and the handler that turns a
 // new row or a tombstone into a change. The readers get only the net effect of all changes of a key
-// with the same due time. This file calls such a group of changes a step, which is unrelated to a
-// step of the plan.
+// with the same due time, unless one of them lists the changes. This file calls such a group of changes a
+// step, which is unrelated to a step of the plan.
 //
 // Further terms:
 //
@@ -253,6 +253,8 @@ type rows struct {
 	forgets, final bool
 	// borrowed is true if the operator upstream of the stage stores the rows; see borrowed.go.
 	borrowed bool
+	// listed is true if each change is a step of its own; see EmitEachChange.
+	listed bool
 	// assembler is nil if the stage gets whole rows; see assembled.go.
 	assembler Assembler
 	// ofSource is true if the stage follows a source, and false if it follows an operator.
@@ -279,6 +281,14 @@ type rows struct {
 
 // NewRows returns the operator of the stage Rows after an operator.
 func NewRows(ctx *verb.Context) (verb.Operator, error) { return newRows(ctx, &rows{}) }
+
+// EmitEachChange makes a stage Rows emit each change, also if another one of its key has the same due
+// time. It does nothing to any other operator.
+func EmitEachChange(stage verb.Operator) {
+	if o, ok := stage.(*rowsOperator); ok {
+		o.handler.listed = true
+	}
+}
 
 // SourceOptions describe the table of a source. All but Unknown apply only with event time.
 type SourceOptions struct {
@@ -389,7 +399,7 @@ func (h *rows) Record(c *keyed.Call, r *record.Record) error {
 			return err
 		}
 	}
-	return h.apply(c, r, &s, last)
+	return h.apply(c, r, &s, last || h.listed)
 }
 
 // apply applies a change to the state s of its key. last is true if no further record of the key
