@@ -22,6 +22,8 @@ type LostCheckpointError struct {
 	Cause      error
 	// Savepoint is an older savepoint that the job was asked to restore, or "".
 	Savepoint string
+	// Statements is set only with Savepoint.
+	Statements Statements
 }
 
 // Error names the place in the store, and says why no earlier checkpoint will do.
@@ -52,7 +54,7 @@ func (e *LostCheckpointError) backup() string {
 		return restoreBackup + rebuildState
 	}
 	return fmt.Sprintf("Savepoint %s is older: %s restores it, and writes the results since a second time",
-		e.Savepoint, e.Option())
+		e.Savepoint, e.Option()) + e.Statements.warning()
 }
 
 // OtherVersion reports whether the checkpoint only has an unknown format. Nothing is lost then: the

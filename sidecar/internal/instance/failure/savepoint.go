@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"strings"
 	"syscall"
 
 	"github.com/weirstream/weir/checkpoint"
@@ -60,8 +61,21 @@ type NewerResultsError struct {
 	// Replay is the value of --replay, or 0 without that option. It differs from Committed, since
 	// --replay with the last checkpoint would have allowed the restore.
 	Replay record.CheckpointID
-	// fork is the name by which another job can refer to the savepoint.
-	fork string
+	// Fork is the name by which another job can refer to the savepoint.
+	Fork       string
+	Statements Statements
+}
+
+// Statements names the database tables that the user's own SQL writes.
+type Statements []string
+
+// warning returns a sentence to follow the offer to write results again, or "".
+func (s Statements) warning() string {
+	if len(s) == 0 {
+		return ""
+	}
+	return ". The statement or DO UPDATE for table " + strings.Join(s, " and table ") +
+		" runs again for each repeated result, which can add an amount twice"
 }
 
 // Error names the ways to go on.
@@ -74,7 +88,7 @@ func (e *NewerResultsError) Error() string {
 		"restoring it would write results twice. "+
 		"Start another job from it with --job=NAME --from-savepoint=%s, or let this job write its results again",
 		e.Job, e.Savepoint,
-		e.Committed, e.fork)
+		e.Committed, e.Fork) + e.Statements.warning()
 }
 
 // OperatorDecides reports that a restart cannot fix the error: an administrator must act.
@@ -84,12 +98,6 @@ func (e *NewerResultsError) OperatorDecides() bool { return true }
 // The option applies only while the checkpoint that it names is the job's last one. So a later
 // restart with the same command line does not go back to the savepoint a second time.
 func (e *NewerResultsError) Option() string { return fmt.Sprintf("--replay=%d", e.Committed) }
-
-// NewerResults returns a *NewerResultsError. fork is the name under which another job finds the
-// savepoint.
-func NewerResults(job, savepoint, fork string, committed, replay record.CheckpointID) error {
-	return &NewerResultsError{job, savepoint, committed, replay, fork}
-}
 
 // RestoredError means that a savepoint was already restored, and that the pipeline cannot keep all
 // state of the last checkpoint since. A user who names the savepoint in that case usually wants to
@@ -101,7 +109,8 @@ type RestoredError struct {
 	Committed record.CheckpointID
 	Loss      *StateLossError
 	// fits is true if the pipeline can keep all state of the savepoint.
-	fits bool
+	fits       bool
+	statements Statements
 }
 
 // Error describes both remedies and what each loses.
@@ -110,9 +119,9 @@ func (e *RestoredError) Error() string {
 		"add "+e.Loss.Option()+": that drops the state named here, and the savepoint is not used")
 	return fmt.Sprintf("savepoint %s was restored before, and the job has continued since: %s. "+
 		"To go back to the savepoint, add %s: that drops all later state, rereads the later input, "+
-		"and writes its results a second time. "+
+		"and writes its results a second time%s. "+
 		"To continue from checkpoint %d instead, %s%s",
-		e.Savepoint, e.Loss.what(), e.replay(), e.Committed, instead, e.Loss.keep())
+		e.Savepoint, e.Loss.what(), e.replay(), e.statements.warning(), e.Committed, instead, e.Loss.keep())
 }
 
 // Unwrap returns what the pipeline would give up.
@@ -135,6 +144,6 @@ func (e *RestoredError) replay() string { return fmt.Sprintf("--replay=%d", e.Co
 
 // Restored returns a *RestoredError. fits is true if the pipeline can keep all state of the
 // savepoint.
-func Restored(savepoint string, committed record.CheckpointID, loss *StateLossError, fits bool) error {
-	return &RestoredError{savepoint, committed, loss, fits}
+func Restored(savepoint string, committed record.CheckpointID, loss *StateLossError, fits bool, s Statements) error {
+	return &RestoredError{savepoint, committed, loss, fits, s}
 }

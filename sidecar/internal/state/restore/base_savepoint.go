@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/internal/state/ops"
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
+	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/txsink"
 )
 
@@ -120,7 +121,7 @@ func (f savepointFlag) replaceLostCheckpoint(ctx context.Context, last *txsink.W
 	}
 	// The savepoint is of another checkpoint, and --replay does not allow results to be repeated.
 	if saved.Manifest != last.Manifest.Digest && r.Replay != last.Checkpoint {
-		lost.Savepoint = r.Savepoint // err then offers the --replay that would restore it
+		lost.Savepoint, lost.Statements = r.Savepoint, f.statements() // err then offers the --replay that would restore it
 		return nil, err
 	}
 	if err := f.refuseDoubtfulMoves(saved, last.Manifest); err != nil {
@@ -158,12 +159,25 @@ func (f savepointFlag) newerResults(m *checkpoint.Manifest, saved *checkpoint.Sa
 		if strings.Contains(r.Savepoint, "/") {
 			fork = r.Savepoint
 		}
-		return failure.NewerResults(f.settings.Job, r.Savepoint, fork, m.Checkpoint, r.Replay)
+		return &failure.NewerResultsError{
+			Job: f.settings.Job, Savepoint: r.Savepoint, Committed: m.Checkpoint, Replay: r.Replay, Fork: fork,
+			Statements: f.statements(),
+		}
 	}
 	if r.Replay != 0 {
 		f.settings.Logger.Warn("--replay has no effect: the job has no results since the savepoint", "replay", r.Replay)
 	}
 	return nil
+}
+
+// statements returns the tables in which a repeated result has its effect a second time.
+func (f savepointFlag) statements() (tables failure.Statements) {
+	for _, sink := range f.settings.Graph.ReadingBack() {
+		if table := topology.DestinationOf(sink).Table; table.RunsStatement() {
+			tables = append(tables, table.Table.String())
+		}
+	}
+	return tables
 }
 
 // sameResults reports whether the job has certainly written no results between a savepoint and the
@@ -234,7 +248,7 @@ func (f savepointFlag) useCheckpointAfterSavepoint(
 	// restored, and takes into account whether the pipeline would fit the savepoint.
 	if loss := (*failure.StateLossError)(nil); saved != nil && errors.As(err, &loss) {
 		fits := stored.Fits(f.settings, stored.Savepoint{Saved: saved})
-		return nil, failure.Restored(r.Savepoint, m.Checkpoint, loss, fits)
+		return nil, failure.Restored(r.Savepoint, m.Checkpoint, loss, fits, f.statements())
 	}
 	if err != nil {
 		return nil, err
