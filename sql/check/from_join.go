@@ -118,7 +118,7 @@ func (c *checker) unnest(q clause.Context, def *syntax.Join, left *clause.Input)
 			Input: joins.Expand(c.Builder, q, left, u, clause.NewScope(f.Alias.Text, columns).Columns), at: def.Pos,
 		}
 		if rows.Input != nil && !always {
-			rows.filters = syntax.SplitAnd(def.On)
+			rows.filters = matchingNaN(syntax.SplitAnd(def.On), rows.Names)
 			product{c: c, q: q}.filter(rows)
 		}
 		return rows.Input
