@@ -200,6 +200,8 @@ var (
 	}
 )
 
+const spreadsheet = "csv.spreadsheet"
+
 // ownKeys takes the options weir.KEY, and passes each on to the source, the sink or both. It
 // refuses those that Weir derives itself. Package config reports the unknown ones.
 func (t *Table) ownKeys(o *options) {
@@ -215,7 +217,9 @@ func (t *Table) ownKeys(o *options) {
 			o.report.Errorf(own.Pos, "'weir.%s' follows from the columns and the other options; remove it", own.Key)
 		case slices.Contains(sourceKeys, key):
 			t.Source = append(t.Source, s)
-		case slices.Contains(sinkKeys, key), own.Key == "csv.spreadsheet":
+		case own.Key == spreadsheet && t.IsFiles(): // the topic before the files has JSON
+			t.Sink = append(t.Sink, setting(own, "files."+spreadsheet))
+		case slices.Contains(sinkKeys, key), own.Key == spreadsheet:
 			t.Sink = append(t.Sink, s)
 		default:
 			t.setOnBoth(s)
