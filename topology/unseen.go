@@ -1,6 +1,7 @@
 package topology
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"sync"
@@ -20,9 +21,9 @@ import (
 // that an operator drops or computes from their old values. For SQL, it also covers the members of
 // a ROW, and reports each timestamp field whose values look like seconds instead of milliseconds.
 //
-// A message begins with the path of the operator or sink. One about a missing field has the number
-// of records so far, so its text changes between calls. It is no longer returned once a record has
-// had the field. Any goroutine may call UnseenFields.
+// A message begins with the path of the operator or sink, or with its place in a script. One about
+// a missing field has the number of records so far, so its text changes between calls. It is no
+// longer returned once a record has had the field. Any goroutine may call UnseenFields.
 func (g *Graph) UnseenFields() []string { return unseenFields(g.inner()) }
 
 // Warnings gives the SchemaProblems and UnseenFields of a graph. Unlike those methods, it builds the
@@ -54,7 +55,7 @@ func (w *Warnings) List() []string {
 
 func unseenFields(inner *dag.Graph) (messages []string) {
 	for _, w := range watchedFields(inner) {
-		if w.Unseen != "" {
+		if w.Unseen != "" && !slices.Contains(messages, w.Unseen) { // several steps can share a line
 			messages = append(messages, w.Unseen)
 		}
 	}
@@ -78,7 +79,8 @@ func watchedFields(inner *dag.Graph) (all []rates.Watched) {
 	for _, g := range withVariants(inner) {
 		for i := range g.Sources {
 			s := &g.Sources[i]
-			all = appendFields(all, rates.Key{Node: s.Name, Part: "time"}, "sources."+s.Name+".time.from", s.Extraction.Scope)
+			path := pathOf(g, s.Name, "sources."+s.Name+".time.from")
+			all = appendFields(all, rates.Key{Node: s.Name, Part: "time"}, path, s.Extraction.Scope)
 		}
 		for i := range g.Operators {
 			all = appendOperatorFields(all, g, &g.Operators[i])
@@ -88,7 +90,7 @@ func watchedFields(inner *dag.Graph) (all []rates.Watched) {
 			for _, in := range s.Inputs {
 				scopes = append(scopes, scopeOf(in.Key), in.TopicScope)
 			}
-			all = appendFields(all, rates.Key{Node: s.Name, Part: "sink"}, "sinks."+s.Name, scopes...)
+			all = appendFields(all, rates.Key{Node: s.Name, Part: "sink"}, pathOf(g, s.Name, "sinks."+s.Name), scopes...)
 		}
 	}
 	return all
@@ -100,17 +102,19 @@ func appendOperatorFields(all []rates.Watched, g *dag.Graph, o *dag.OperatorNode
 		return all
 	}
 
-	read, path := o.Scope.Sides(), "operators."+o.Name
+	read, path := o.Scope.Sides(), operatorPath(g, o)
 	all = appendFields(all, rates.Key{Node: o.Name, Part: "left"}, path+" (left)", read[verb.Left])
 	return appendFields(all, rates.Key{Node: o.Name, Part: "right"}, path+" (right)",
 		o.Sides[verb.Right].Scope, read[verb.Right])
 }
 
 func operatorPath(g *dag.Graph, o *dag.OperatorNode) string {
-	if place := g.Places[o.Name]; place != "" {
-		return "operators." + o.Name + " (" + place + ")"
-	}
-	return "operators." + o.Name
+	return pathOf(g, o.Name, "operators."+o.Name)
+}
+
+// pathOf returns the view and the line of a step that a script defines, and path for any other step.
+func pathOf(g *dag.Graph, step, path string) string {
+	return cmp.Or(g.Names.Locate(step, nil).String(), path)
 }
 
 // appendFields appends the fields of some scopes. A field gets only one message, also if several of

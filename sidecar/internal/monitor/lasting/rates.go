@@ -63,7 +63,8 @@ func (k *Keeper) nextRates(n record.CheckpointID) rates.Table {
 	table := k.mu.rates.After(observed)
 	k.mu.rates, k.mu.unseen = table, nil
 	for _, o := range observed {
-		isListed := slices.ContainsFunc(k.mu.unseen, func(was rateWarning) bool { return was.key == o.Key })
+		isSame := func(was rateWarning) bool { return was.key == o.Key || was.text == o.Unseen }
+		isListed := slices.ContainsFunc(k.mu.unseen, isSame)
 		if o.Unseen != "" && !table.HasSeen(o.Key) && !isListed {
 			k.mu.unseen = append(k.mu.unseen, rateWarning{o.Key, o.Unseen})
 		}
