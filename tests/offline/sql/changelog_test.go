@@ -301,20 +301,20 @@ INSERT INTO res SELECT id, n FROM FROM_CHANGELOG(TABLE delayed PARTITION BY id)`
 const datedChanges = keepsForever + changelogTables + `
 CREATE TABLE dated (id INT PRIMARY KEY, g INT, n INT, ts TIMESTAMP_LTZ(3) METADATA FROM 'timestamp',
   WATERMARK FOR ts AS ts - INTERVAL '3' MINUTE) ` + upserts + `'rows');
-CREATE VIEW kept AS SELECT id, n, ts FROM dated WHERE id >= 0;
+CREATE VIEW kept AS SELECT id, g, n, ts FROM dated WHERE id >= 0;
 CREATE VIEW changes AS SELECT op, id, n, rowtime FROM TO_CHANGELOG(input => TABLE kept, on_time => DESCRIPTOR(ts));
 `
 
 const countsByDay = "INSERT INTO res SELECT id, COUNT(*) FROM TUMBLE(changes, rowtime, INTERVAL '1' DAY) " +
 	"GROUP BY id, window_start, window_end;"
 
-// sameTimes runs a script over changes whose times are equal or ascend.
-func sameTimes(t *testing.T, script string, seed uint64) *changelogJob {
+// sameTimes runs a script over changes that share a given number of times, in ascending order.
+func sameTimes(t *testing.T, script string, times int64, seed uint64) *changelogJob {
 	j := startChangelog(t, datedChanges+script, rand.New(rand.NewPCG(seed, 0)))
 	j.random = rand.New(rand.NewPCG(seed, 1))
-	for step := range int64(3) {
+	for step := range times {
 		j.at = 1_700_000_000_000 + step
-		j.changeSome(40)
+		j.changeSome(60)
 	}
 	return j
 }
@@ -322,7 +322,7 @@ func sameTimes(t *testing.T, script string, seed uint64) *changelogJob {
 func TestAWindowGetsEachOfTheChangesWithOneTime(t *testing.T) {
 	const audit = "INSERT INTO audit SELECT op, id, n FROM changes;"
 	for seed, script := range []string{countsByDay, countsByDay + audit, "SET 'weir.order' = 'time';" + audit} {
-		j := sameTimes(t, script, uint64(seed))
+		j := sameTimes(t, script, 1, uint64(seed))
 		j.crash()
 		got := j.result()
 		if want := j.changesByID(); strings.Contains(script, countsByDay) && !maps.Equal(got, want) {
@@ -339,7 +339,7 @@ func TestListingTheChangesOfATableLeavesItsTemporalJoinAlone(t *testing.T) {
 		"LEFT JOIN dated FOR SYSTEM_TIME AS OF f.ts d ON d.id = f.id;"
 	var results [2][]string
 	for i, script := range []string{join, join + countsByDay} {
-		j := sameTimes(t, script, 1)
+		j := sameTimes(t, script, 3, 1)
 		must(t, j.Finish(t.Context()))
 		for _, r := range j.Output("audit") {
 			results[i] = append(results[i], string(r.Value))

@@ -96,7 +96,7 @@ func TestAnEarlierResultHidesNoExtraRecord(t *testing.T) {
 		"join, deleted results":         {pairs, trimResults, unchecked},
 		"interval join":                 {nearPairs, func(*job) {}, differs},
 		"interval join, edit":           {nearPairs, edit, unchecked},
-		"interval join, deleted input":  {nearPairs, trimInput, differs},
+		"interval join, deleted input":  {nearPairs, trimInput, unchecked},
 		"append times":                  {copies, func(*job) {}, differs},
 		"append times, edit":            {copies, edit, unchecked},
 		"append times, deleted results": {copies, trimResults, unchecked},

@@ -17,7 +17,7 @@ func (j *job) rebuild(part, with string, flags ...string) *process.Process {
 	text, err := os.ReadFile(j.file)
 	must(j.t, err)
 	must(j.t, os.WriteFile(j.file, []byte(strings.Replace(string(text), part, with, 1)), 0o600))
-	command := j.start(append([]string{"rebuild", j.file, "--accept=timing"}, flags...)...)
+	command := j.start(append([]string{"rebuild", j.file, "--accept=timing", "--yes"}, flags...)...)
 	j.pass(time.Minute)
 	return command
 }

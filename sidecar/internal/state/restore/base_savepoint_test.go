@@ -25,7 +25,7 @@ INSERT INTO db SELECT id, n FROM payments `
 		saved := &checkpoint.Saved{Savepoint: &checkpoint.Savepoint{Name: "nightly", Checkpoint: 2}}
 
 		err = savepointFlag{settings: &settings.Settings{Graph: conf.Graph}}.newerResults(last, saved)
-		if err == nil || strings.Contains(err.Error(), "table accounts runs again") != warns {
+		if err == nil || strings.Contains(err.Error(), `table "accounts" runs again`) != warns {
 			t.Errorf("%q: got %v", clause, err)
 		}
 	}
