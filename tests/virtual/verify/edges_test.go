@@ -8,9 +8,12 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual/internal/tamper"
+	"github.com/weirstream/weir/tests/virtual/process"
 )
 
 // The tests of this file are about equal records on both sides of an end of the compared range.
@@ -21,6 +24,11 @@ const (
 		"WHERE a.amount < 100;"
 	nearPairs = sales + "SELECT a.id, a.amount FROM orders a JOIN orders b ON a.id = b.id " +
 		"AND b.ts BETWEEN a.ts - INTERVAL '10' SECOND AND a.ts + INTERVAL '10' SECOND WHERE a.amount < 100;"
+
+	upsertTable = `CREATE TABLE others (id INT PRIMARY KEY NOT ENFORCED, n INT)
+  WITH ('connector' = 'upsert-kafka', 'topic' = 'others', 'key.format' = 'json', 'value.format' = 'json');`
+	// withSums needs all input in a replay.
+	withSums = copies + upsertTable + "INSERT INTO others SELECT id, SUM(amount) FROM orders GROUP BY id;"
 )
 
 // useAppendTimes makes the brokers set the timestamps of the results. The job must not have run.
@@ -34,9 +42,16 @@ func (j *job) sendOrder(id, amount int) {
 	j.kafka.Produce("orders", kafkatest.Record{Partition: int32(id % 2), Value: value})
 }
 
-// verifyDuring runs weir verify, and repeats work until that has ended. It returns the status and the text.
+func isReplaying(command *process.Process) bool {
+	return strings.Contains(command.Stdout.String()+command.Stderr.String(), "replaying the history")
+}
+
+// verifyDuring runs weir verify, and repeats work during its replay. It returns the status and the text.
 func (j *job) verifyDuring(work func(n int), flags ...string) (int, string) {
 	command := j.start(append([]string{"verify", j.file}, flags...)...)
+	for !command.Ended() && !isReplaying(command) {
+		j.pass(time.Millisecond)
+	}
 	for n := 0; !command.Ended(); n++ {
 		work(n)
 	}
@@ -54,15 +69,15 @@ func TestAnEqualRecordAfterTheCheckpointHidesNoLoss(t *testing.T) {
 			if script == pairs {
 				testrun.Slow(t)
 			}
-			withJob(t, "job.sql", script, func(j *job) {
+			withJob(t, "job.sql", "SET 'weir.checkpoint.interval' = '20ms';"+script, func(j *job) {
 				j.run()
 				j.order(1, 2)
 				j.tampered("sales", loseFirst, func() {
 					status, text := j.verifyDuring(func(n int) {
-						j.pass(time.Second)
 						if n == 0 {
 							j.sendOrder(0, 1)
 						}
+						j.pass(time.Second)
 					})
 					if status != differs {
 						j.t.Errorf("got status %d:\n%s", status, text)
@@ -71,6 +86,27 @@ func TestAnEqualRecordAfterTheCheckpointHidesNoLoss(t *testing.T) {
 			})
 		})
 	}
+}
+
+// To the first replay, a record that the topic shows only later looks like one on its way.
+func TestASecondReplayClearsARecordThatWasNotLost(t *testing.T) {
+	testrun.Slow(t)
+	withJob(t, "job.sql", "SET 'weir.checkpoint.interval' = '20ms';"+pairs, func(j *job) {
+		j.run()
+		j.order(1)
+		restore := tamper.With(j.t, j.kafka, "sales", func([]*kgo.Record) []*kgo.Record { return nil })
+		status, text := j.verifyDuring(func(n int) {
+			if n == 0 {
+				j.sendOrder(0, 1)
+				j.sendOrder(1, 1)
+			}
+			j.pass(20 * time.Millisecond)
+			restore()
+		})
+		if status != right || !strings.Contains(text, "the replay begins again") {
+			j.t.Errorf("got status %d:\n%s", status, text)
+		}
+	})
 }
 
 // addFirstAgain gives the record of repeatLatest the value of the first order.
@@ -97,13 +133,13 @@ func TestAnEarlierResultHidesNoExtraRecord(t *testing.T) {
 		"interval join":                 {nearPairs, func(*job) {}, differs},
 		"interval join, edit":           {nearPairs, edit, unchecked},
 		"interval join, deleted input":  {nearPairs, trimInput, unchecked},
-		"append times":                  {copies, func(*job) {}, differs},
-		"append times, edit":            {copies, edit, unchecked},
-		"append times, deleted results": {copies, trimResults, unchecked},
+		"append times":                  {withSums, func(*job) {}, inDoubt},
+		"append times, edit":            {withSums, edit, unchecked},
+		"append times, deleted results": {withSums, trimResults, unchecked},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withJob(t, "job.sql", c.script, func(j *job) {
-				if c.script == copies {
+				if c.script == withSums {
 					j.useAppendTimes()
 				}
 				j.run()
@@ -112,11 +148,11 @@ func TestAnEarlierResultHidesNoExtraRecord(t *testing.T) {
 				j.order(3, 3, 3)
 				since := sinceNow()
 				j.order(4, 5, 6)
-				j.verify(right, "sales equal=6", since)
+				if status, r := j.report(since); status != right {
+					j.t.Fatalf("got status %d without an extra record: %+v", status, r.Outputs)
+				}
 				j.tampered("sales", addFirstAgain, func() {
-					status, r := j.report(since)
-					// The topic's first compared records are uncertain with LogAppendTime.
-					if isDoubted := c.script == copies && status == inDoubt; status != c.status && !isDoubted {
+					if status, r := j.report(since); status != c.status {
 						j.t.Errorf("got status %d, want %d: %+v", status, c.status, r.Outputs)
 					}
 				})
@@ -129,20 +165,21 @@ func TestABusyJobWithEqualResultsIsRight(t *testing.T) {
 	testrun.Slow(t)
 	const seconds = sales + "SELECT MAX(amount) AS amount FROM TUMBLE(orders, ts, INTERVAL '1' SECOND) " +
 		"GROUP BY window_start, window_end;"
+	const often = "SET 'weir.checkpoint.interval' = '100ms'; SET 'weir.checkpoint.alignment' = 'unaligned';"
 	withTTL := strings.Replace(pairs, "ttl' = '0'", "ttl' = '1 h'", 1)
 	for name, script := range map[string]string{
 		"windows": seconds, "join": pairs, "join with a TTL": withTTL, "interval join": nearPairs, "copies": copies,
 	} {
 		for _, hasAppendTimes := range []bool{false, true} {
 			t.Run(fmt.Sprint(name, " ", hasAppendTimes), func(t *testing.T) {
-				withJob(t, "job.sql", "SET 'weir.checkpoint.alignment' = 'unaligned';"+script, func(j *job) {
+				withJob(t, "job.sql", often+script, func(j *job) {
 					if hasAppendTimes {
 						j.useAppendTimes()
 					}
 					j.run()
 					work := func(n int) {
 						j.sendOrder(n%2, 3)
-						j.pass(130 * time.Millisecond)
+						j.pass(37 * time.Millisecond)
 					}
 					var since string
 					for n := range 60 {
@@ -162,21 +199,34 @@ func TestABusyJobWithEqualResultsIsRight(t *testing.T) {
 	}
 }
 
-// The quotient of the group fails at the end, after the replay has passed on the copies.
+// The replay has only the order of 0 at its first checkpoint, and fails there. The job never had that sum.
 func TestAnErrorOfAMergedRowRepeatsNoResult(t *testing.T) {
 	testrun.Slow(t)
-	script := strings.Replace(copies, "'orders',", "'orders', 'weir.on_error' = 'drop',", 1) + `
-CREATE TABLE quotients (id INT PRIMARY KEY NOT ENFORCED, q INT)
-  WITH ('connector' = 'upsert-kafka', 'topic' = 'quotients', 'key.format' = 'json', 'value.format' = 'json');
-INSERT INTO quotients SELECT id, 100 / MIN(amount) FROM orders GROUP BY id;`
+	const script = copies + upsertTable + "INSERT INTO others SELECT 0, 100 / SUM(amount) FROM orders;"
 	withJob(t, "job.sql", script, func(j *job) {
 		j.run()
-		j.order(5, 0, 7)
-		_, r := j.report()
-		for _, o := range r.Outputs {
-			if got := describe(&o); o.Name == "sales" && got != "sales equal=6" {
-				j.t.Errorf("got %s", got)
+		j.sendOrder(1, 5)
+		j.pass(time.Minute)
+		j.sendOrder(0, 0)
+		j.pass(time.Minute)
+		j.running.Stop()
+
+		command := j.start("verify", j.file)
+		var began time.Time
+		j.kafka.ControlKey(kmsg.Fetch.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) {
+			if began.IsZero() && isReplaying(command) {
+				began = time.Now()
 			}
+			if fetch, _ := req.(*kmsg.FetchRequest); time.Since(began) < 50*time.Millisecond {
+				for i, topic := range fetch.Topics {
+					fetch.Topics[i].Partitions = slices.DeleteFunc(topic.Partitions,
+						func(p kmsg.FetchRequestTopicPartition) bool { return p.Partition == 1 })
+				}
+			}
+			return nil, nil, false
+		})
+		if status := command.Wait(); status != right {
+			j.t.Errorf("got status %d:\n%s%s", status, &command.Stdout, &command.Stderr)
 		}
 	})
 }
