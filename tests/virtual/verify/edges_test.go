@@ -199,28 +199,35 @@ func TestABusyJobWithEqualResultsIsRight(t *testing.T) {
 	}
 }
 
-// The replay has only the order of 0 at its first checkpoint, and fails there. The job never had that sum.
+// The replay has only the price of 0 at a checkpoint, and fails there. The job never had that sum.
 func TestAnErrorOfAMergedRowRepeatsNoResult(t *testing.T) {
 	testrun.Slow(t)
-	const script = copies + upsertTable + "INSERT INTO others SELECT 0, 100 / SUM(amount) FROM orders;"
+	const script = copies + upsertTable + `CREATE TABLE prices (id INT PRIMARY KEY NOT ENFORCED, shop INT, x INT)
+  WITH ('connector' = 'upsert-kafka', 'topic' = 'prices', 'key.format' = 'json', 'value.format' = 'json');
+INSERT INTO others SELECT shop, 100 / SUM(x) FROM prices GROUP BY shop;`
 	withJob(t, "job.sql", script, func(j *job) {
 		j.run()
-		j.sendOrder(1, 5)
-		j.pass(time.Minute)
-		j.sendOrder(0, 0)
-		j.pass(time.Minute)
+		for _, id := range []int32{1, 0} {
+			key, value := fmt.Appendf(nil, `{"id":%d}`, id), fmt.Appendf(nil, `{"id":%d,"shop":1,"x":%[1]d}`, id)
+			j.kafka.Produce("prices", kafkatest.Record{Partition: id, Key: key, Value: value})
+			j.order(1)
+		}
 		j.running.Stop()
 
 		command := j.start("verify", j.file)
-		var began time.Time
-		j.kafka.ControlKey(kmsg.Fetch.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) {
-			if began.IsZero() && isReplaying(command) {
-				began = time.Now()
+		// Partition 1 has no records for a while, or until a second replay has begun to read partition 0.
+		starts, until := 0, time.Now().Add(12*time.Second)
+		isWithheld := func(p kmsg.FetchRequestTopicPartition) bool {
+			if p.Partition == 0 && p.FetchOffset == 0 {
+				starts++
 			}
-			if fetch, _ := req.(*kmsg.FetchRequest); time.Since(began) < 50*time.Millisecond {
-				for i, topic := range fetch.Topics {
-					fetch.Topics[i].Partitions = slices.DeleteFunc(topic.Partitions,
-						func(p kmsg.FetchRequestTopicPartition) bool { return p.Partition == 1 })
+			return p.Partition == 1 && starts < 2 && time.Now().Before(until)
+		}
+		j.kafka.ControlKey(kmsg.Fetch.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) {
+			fetch, _ := req.(*kmsg.FetchRequest)
+			for i, topic := range fetch.Topics {
+				if isReplaying(command) && topic.Topic == "prices" {
+					fetch.Topics[i].Partitions = slices.DeleteFunc(topic.Partitions, isWithheld)
 				}
 			}
 			return nil, nil, false

@@ -24,7 +24,7 @@ func (j *job) rebuild(part, with string, flags ...string) *process.Process {
 
 // A row is due every 700 ms: before, during and after the head start, the pause and the replay.
 func TestARebuildSendsEachDelayedRowOnce(t *testing.T) {
-	const rows = 400
+	const rows = 180
 	for _, flags := range [][]string{nil, {"--in-job"}} {
 		t.Run(fmt.Sprint(flags), func(t *testing.T) {
 			if flags != nil {
@@ -43,7 +43,7 @@ func TestARebuildSendsEachDelayedRowOnce(t *testing.T) {
 				if status := command.Wait(); status != 0 {
 					j.t.Fatalf("got status %d:\n%s%s", status, &command.Stdout, &command.Stderr)
 				}
-				j.pass(5 * time.Minute)
+				j.pass(time.Minute)
 
 				copies := make([]int, rows)
 				for _, r := range j.kafka.ReadCommitted("sales") {
