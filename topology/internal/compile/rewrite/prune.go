@@ -62,7 +62,8 @@ func pruneExchange(g *dag.Graph, did func(step, what string)) {
 		step := o.KeyStep(verb.Left)
 		mark(g, step, func(m *dag.Marks) {
 			m.Keep, m.In = keep, g.ShapeOf(o.From)
-			m.IfAligned, m.BehindUnnest = true, followsUnnest(g, o)
+			// A checkpoint can store the queue of a backlog, whose rows stay whole with one subtask.
+			m.IfAligned, m.BehindUnnest = true, followsUnnest(g, o) && g.BacklogStep(o) == ""
 		})
 		// Dropping all columns pays only if records cross the network; see pruner in dag/marks.go.
 		several := "subtasks"
