@@ -3,6 +3,7 @@ package sqleval
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"math/rand/v2"
 	"strings"
 	"testing"
@@ -74,6 +75,29 @@ func FuzzSortedJSON(f *testing.F) {
 			compareSorted(t, text)
 		}
 	})
+}
+
+// A VARIANT inside a nested value keeps the spelling of its record until it is written.
+func TestAVariantIsWrittenAlikeAloneAndInsideANestedValue(t *testing.T) {
+	for _, text := range []string{`"a\/b"`, `"\u00e9"`, `"\b"`, `-0`, `1.50`, `1E2`, `{"b":"\/","a":-0}`} {
+		want, err := jsonValue(t, text).AppendJSON(nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for name, form := range map[string]string{
+			"ARRAY<VARIANT>": `[%s]`, "MAP<STRING, VARIANT>": `{"k":%s}`, "ROW<l ARRAY<VARIANT>>": `{"l":[%s]}`,
+		} {
+			got, err := layoutOf(mustParseType(t, name)).written(jsonValue(t, fmt.Sprintf(form, text)), []byte("T"))
+			if want := fmt.Sprintf(form, want); err != nil || string(got.Text()) != want {
+				t.Errorf("%s in %s is written as %s, %v; want %s", text, name, got.Text(), err, want)
+			}
+		}
+	}
+}
+
+func TestSortedJSONTakesTheDeepestDocument(t *testing.T) {
+	const levels = 200
+	compareSorted(t, strings.Repeat(`{"b":1,"a":[`, levels/2)+strings.Repeat(`]}`, levels/2))
 }
 
 func TestJSONRefusesAByteOrderMark(t *testing.T) {

@@ -23,12 +23,14 @@ type layout struct {
 	members []*layout
 	// names and leads are set for a ROW. A lead is the text before a field's value, such as ,"id":.
 	names, leads []string
-	// changesWhenWritten is true if the type has a time or bytes, at any depth; see written.
+	// changesWhenWritten is true if the type has a time, bytes or a VARIANT, at any depth; see written.
+	// A VARIANT may hold a scalar in the spelling of its record, such as "\/" for "/".
 	changesWhenWritten bool
 }
 
 func layoutOf(t types.Type) *layout {
-	l, separator := &layout{Type: t, changesWhenWritten: t.IsTemporal() || t.Kind == types.Bytes}, byte('{')
+	l, separator := &layout{Type: t}, byte('{')
+	l.changesWhenWritten = t.IsTemporal() || t.Kind == types.Bytes || t.Kind == types.Variant
 	for _, m := range t.Members() {
 		inner := layoutOf(m.Type)
 		l.members, l.changesWhenWritten = append(l.members, inner), l.changesWhenWritten || inner.changesWhenWritten

@@ -85,6 +85,7 @@ var nestedCases = []struct{ from, to, text string }{
 	{"ROW<d DECIMAL(4,2), f DOUBLE, b BYTES>", "ROW<d INT, f STRING, b BYTES>", `{"d":10.50,"f":0.25,"b":null}`},
 	{"ROW<t TIMESTAMP(3), d DATE, c TIME>", "ROW<t DATE, d STRING, c TIME>", `{"t":1000,"d":19000,"c":1000}`},
 	{"ROW<l ARRAY<INT>, r ROW<a SMALLINT>>", "ROW<l ARRAY<STRING>, r ROW<b INT>>", `{"l":[],"r":{"a":7}}`},
+	{"ROW<d DECIMAL(4,2), f DOUBLE>", "ROW<d STRING, f STRING>", `{"d":0.00,"f":0}`},
 	{"MAP<STRING, DOUBLE>", "MAP<STRING, STRING>", `{"":0.000001,"a":9007199254740991,"a ":-2.5,"b":1}`},
 }
 
