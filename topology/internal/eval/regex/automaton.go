@@ -143,7 +143,7 @@ func (a *automaton) relevant(c context) context {
 
 // compute stores and returns a step. The step leads to unknown if the memory is used up.
 func (a *automaton) compute(from row, class uint16) step {
-	if a.bytes >= maxAutomatonBytes || a.shared.bytes >= maxCacheBytes {
+	if a.bytes >= maxAutomatonBytes || !a.shared.budget.admitsStep() {
 		return step{}
 	}
 
@@ -202,5 +202,5 @@ func (a *automaton) idOf(list []origin) originsID {
 
 func (a *automaton) grow(bytes int) {
 	a.bytes += bytes
-	a.shared.bytes += bytes
+	a.shared.budget.take(bytes)
 }

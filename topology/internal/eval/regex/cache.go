@@ -8,8 +8,7 @@ import (
 )
 
 const (
-	// maxCacheBytes limits the memory of a Cache. It takes new patterns until half of that is in use,
-	// which leaves room for their automata to grow.
+	// maxCacheBytes limits the memory of a Cache.
 	maxCacheBytes = 16 << 20
 	// maxAutomatonBytes limits the steps and the states of one automaton.
 	maxAutomatonBytes = 1 << 20
@@ -43,8 +42,7 @@ type Cache struct {
 
 // shared is the memory that the automata of a Cache have in common.
 type shared struct {
-	// bytes estimates the memory of all kept patterns.
-	bytes     int
+	budget    *budget
 	expansion expansion
 	trail     []mark
 	// positions and matches hold the result of the last search.
@@ -63,7 +61,9 @@ func (s *shared) dropLargeResults() {
 // NewCache returns an empty Cache. compile must limit the length of a source, and end in a call of
 // regexp.Compile.
 func NewCache(compile func(source string) (*regexp.Regexp, error)) *Cache {
-	return &Cache{compile: compile, kept: map[string]*Pattern{}}
+	c := &Cache{compile: compile, kept: map[string]*Pattern{}}
+	c.shared.budget = newBudget(c)
+	return c
 }
 
 // Get returns the pattern for source, or the error of compiling it.
@@ -86,12 +86,13 @@ func (c *Cache) Get(source []byte) (*Pattern, error) {
 
 // add returns the pattern for re, and keeps it if there is room.
 func (c *Cache) add(source []byte, re *regexp.Regexp) *Pattern {
-	if c.shared.bytes >= maxCacheBytes/2 {
+	if !c.shared.budget.admitsPattern() {
 		c.misses++
 		if c.misses <= missesPerPattern*len(c.kept) {
 			return &Pattern{Regexp: re}
 		}
-		c.kept, c.misses, c.shared.bytes = map[string]*Pattern{}, 0, 0
+		c.kept, c.misses = map[string]*Pattern{}, 0
+		c.shared.budget.release()
 	}
 
 	tree := treeOf(re)
@@ -108,7 +109,7 @@ func (c *Cache) add(source []byte, re *regexp.Regexp) *Pattern {
 
 	p.automaton, p.class = newAutomaton(program, newAlphabet(sets), re.NumSubexp(), &c.shared), newLoneClass(tree)
 	c.kept[string(source)] = p
-	c.shared.bytes += size
+	c.shared.budget.take(size)
 	return p
 }
 

@@ -5,8 +5,10 @@ import (
 	"math/rand/v2"
 	"regexp"
 	"runtime"
+	"runtime/debug"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/weirstream/weir/internal/testhook/testrun"
 )
@@ -105,10 +107,52 @@ func TestHostilePatternsStayWithinTheMemoryLimit(t *testing.T) {
 		for _, p := range cache.kept {
 			p.Find(randomLetters(random, 60_000/c.count))
 		}
-		if used := heapBytes() - before; used > min(cache.shared.bytes+1<<20, maxCacheBytes) || len(cache.kept) == 0 {
-			t.Errorf("%s: %d patterns take %d bytes, and count as %d", name, len(cache.kept), used, cache.shared.bytes)
+		used, counted := heapBytes()-before, int(cache.shared.budget.used.Load())
+		if used > min(counted+1<<20, maxCacheBytes) || len(cache.kept) == 0 {
+			t.Errorf("%s: %d patterns take %d bytes, and count as %d", name, len(cache.kept), used, counted)
 		}
 		runtime.KeepAlive(cache)
+	}
+}
+
+func TestAllCachesTogetherStayWithinTheMemoryLimit(t *testing.T) {
+	const limit, calls = 128 << 20, 24
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(limit))
+
+	for name, c := range map[string]struct {
+		source string
+		count  int
+	}{"many patterns": {`[ab]{300}x`, 40}, "many states": {`a[ab]{20}[cd]`, 1}} {
+		random, before := rand.New(rand.NewPCG(1, 2)), heapBytes()
+		var caches []*Cache
+		for range calls {
+			cache := NewCache(regexp.Compile)
+			caches = append(caches, cache)
+			for i := range c.count {
+				compare(t, mustGet(t, cache, fmt.Sprintf("%s(?P<n%d>)", c.source, i)), randomLetters(random, 4000/c.count))
+			}
+		}
+		if used := heapBytes() - before; used > limit/12 {
+			t.Errorf("%s: %d caches take %d bytes", name, calls, used)
+		}
+		if p := mustGet(t, NewCache(regexp.Compile), `id=(\d+)`); p.automaton == nil || !p.Match([]byte("id=1")) {
+			t.Errorf("%s: a further call gets no automaton", name)
+		}
+		runtime.KeepAlive(caches)
+	}
+}
+
+func TestACollectedCacheGivesItsMemoryBack(t *testing.T) {
+	cache := NewCache(regexp.Compile)
+	mustGet(t, cache, `a{1000}`).Match([]byte("aaa"))
+	if cache.shared.budget.used.Load() == 0 {
+		t.Fatal("the pattern does not count")
+	}
+
+	for deadline := time.Now().Add(time.Minute); processBytes.Load() != 0; runtime.GC() {
+		if time.Now().After(deadline) {
+			t.Fatalf("%d bytes still count", processBytes.Load())
+		}
 	}
 }
 

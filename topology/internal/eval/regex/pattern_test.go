@@ -1,6 +1,7 @@
 package regex
 
 import (
+	"bytes"
 	"math/rand/v2"
 	"reflect"
 	"regexp"
@@ -94,6 +95,31 @@ func TestSearchesAgreeWithRegexp(t *testing.T) {
 			compare(t, New(p.Regexp), randomText(random))
 			if p.automaton.bytes >= maxAutomatonBytes {
 				t.Fatalf("the automaton of %q is full, so package regexp was compared with itself", p.Regexp)
+			}
+		}
+	}
+}
+
+// Package regexp backtracks in a short text, and runs threads on a long one or on a reader.
+func TestLargeSearchesAgreeWithRegexp(t *testing.T) {
+	for seed := range testrun.Seeds(t, 50) {
+		random, cache := rand.New(rand.NewPCG(seed, 2)), NewCache(regexp.Compile)
+		for range 20 {
+			source := "(" + randomPattern(random, 4) + ")" + oneOf(random, []string{"", "{3,9}", "{0,20}?", "{7,}", "*"})
+			p, err := cache.Get([]byte(strings.Repeat("(a|é?)", random.IntN(1<<random.IntN(7))) + source))
+			if err != nil { // the counts of nested repetitions are limited
+				continue
+			}
+			if p.automaton != nil && random.IntN(2) == 0 { // it becomes full in the middle of a text
+				p.automaton.bytes = maxAutomatonBytes - random.IntN(10_000)
+			}
+
+			for range 3 {
+				text := append(bytes.Repeat(randomText(random), random.IntN(12)), randomText(random)...)
+				compare(t, p, text)
+				if got, want := p.Find(text), p.Regexp.FindReaderSubmatchIndex(bytes.NewReader(text)); !slices.Equal(got, want) {
+					t.Fatalf("%q in %q: %v, want %v", p.Regexp, text, got, want)
+				}
 			}
 		}
 	}
