@@ -351,6 +351,26 @@ func TestListingTheChangesOfATableLeavesItsTemporalJoinAlone(t *testing.T) {
 	}
 }
 
+// Each record adds 1 and n to the sum, and takes n away again.
+func TestListingTheChangesOfAGroupShowsNoReaderAPartOfARecord(t *testing.T) {
+	const script = `CREATE VIEW totals AS SELECT id, SUM(x) AS n, MAX(ts) AS ts
+  FROM feed CROSS JOIN UNNEST(ARRAY[n + 100, 1, -n - 100]) AS u(x) GROUP BY id;
+SET 'weir.order' = 'time';
+INSERT INTO res SELECT id, n FROM totals;
+INSERT INTO audit SELECT op, id, n FROM TO_CHANGELOG(TABLE totals);`
+	j := sameTimes(t, script, 1, 1)
+	if got, want := j.result(), j.changesByID(); !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+	for _, r := range j.Output("res") {
+		var row struct{ N int }
+		must(t, json.Unmarshal(r.Value, &row))
+		if row.N < 1 || row.N >= 100 {
+			t.Fatalf("the row %s was never true", r.Value)
+		}
+	}
+}
+
 // A delete has only its key, and n = 10 * id + g is the key of the sink unless that is id.
 func TestAFeedWithBareDeletesFillsSinksWithAnyKey(t *testing.T) {
 	const tables = keepsForever + changelogTables + `

@@ -156,6 +156,7 @@ func TestAStoredPlanHasNoRulesForNaN(t *testing.T) {
 	for _, value := range []string{
 		"RANK() OVER (ORDER BY x)", "IF(x < ANY (SELECT (x) + CHAR_LENGTH(')') FROM s), 1, 0)",
 		"IF(x > ALL (SELECT x FROM s), 1, 0)", "(SELECT COUNT(*) FROM s b WHERE b.x = s.x)",
+		"(SELECT COUNT(*) FROM s b JOIN UNNEST(ARRAY[b.x, 7]) AS u(m) ON b.x = m)",
 	} {
 		g := load(t, "job.sql", `SET pipeline.name = ranks;
 CREATE TABLE s (k INT PRIMARY KEY NOT ENFORCED, x DOUBLE) `+upserts+`'in');

@@ -124,18 +124,6 @@ func (o *OperatorNode) listsChanges() bool {
 	return isLister || o.PassesTable() && o.Demand.Listed
 }
 
-// EmitsEachChange reports whether the stage Rows of a source or an operator must emit the changes of a key
-// with the same due time one by one. That holds only where each comes from one record of a stream. The net
-// change of a join, a ranking or a step over a table hides rows that never existed, on which readers rely.
-func (g *Graph) EmitsEachChange(owner string) bool {
-	if o := g.Operator(owner); o != nil {
-		isRanking := o.Op == TopN && !o.Compiled.Traits.Ranked.Latest
-		return o.Demand.Listed && o.Sides == nil && !o.In.Table && o.Merger() == nil && !isRanking
-	}
-	s := g.Source(owner)
-	return s != nil && s.Demand.Listed
-}
-
 // LooksUpTopic reports whether o looks up the current rows of a table that is no file.
 func (g *Graph) LooksUpTopic(o *OperatorNode) bool {
 	return o.Sides != nil && o.Compiled.TwoInputs.AwaitsTable && g.File(o.Sides[verb.Right].From[0]) == nil

@@ -140,7 +140,7 @@ type StepSetup struct {
 	// and has its Kafka timestamp. The lookup can then tell by the timestamps whether a row changed
 	// before or after the record.
 	EachChange bool
-	// Listed is Graph.EmitsEachChange for a stage.
+	// Listed is true for the stages of the tables in netting.EmitEachChange.
 	Listed bool
 	// A star is a group of foreign-key joins that store their common left table only once; see
 	// package runtime/star. Star is set for the stage Rows that assembles their results. Answer is

@@ -79,6 +79,7 @@ func (p *planner) layOut() {
 	}
 
 	p.copies, p.carryUnions = p.graph.FindCopies(), p.graph.CarryingUnions()
+	p.listed = netting.EmitEachChange(p.graph)
 	p.chain("sources")
 	p.sources()
 	p.operators()
@@ -186,6 +187,8 @@ type planner struct {
 	copies dag.Copies
 	// carryUnions has the streams that lead to a sink which copies an Avro union.
 	carryUnions map[string]bool
+	// listed has the tables that emit each change, also among those with one due time.
+	listed map[string]bool
 	// reordered tells which steps compare the positions of records; see positions.go.
 	reordered   reorder.Plan
 	sharedSteps map[string]*sharedStep

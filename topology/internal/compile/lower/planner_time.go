@@ -73,7 +73,7 @@ func (p *planner) stage(owner string, node *dag.StageNode, s *stream, v dag.Vali
 	name := owner + node.Suffix
 	in := *p.move(name, s, mainRoute)
 	in.shape = node.In
-	listed := p.graph.EmitsEachChange(owner)
+	listed := p.listed[owner]
 	build := dag.Configure(node.Operator, func(s *dag.StepSetup) { s.Listed = listed })
 	return p.append(&in, physical.Step{
 		Name: name, Role: node.Role, Does: node.Does, Keyed: true, Timed: true,
