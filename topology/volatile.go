@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/verbs/delay"
 	"github.com/weirstream/weir/topology/internal/verbs/lookup"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -44,6 +45,8 @@ type volatility struct {
 	timestamp bool
 	// decided is a delay or a lookup for which a volatile value decides which results it has, or nil.
 	decided *dag.OperatorNode
+	// postponer is a delay whose time is volatile, or nil.
+	postponer *dag.OperatorNode
 }
 
 func newVolatility() *volatility {
@@ -55,12 +58,21 @@ func newVolatility() *volatility {
 func WhyUnrepeatable(g *Graph, topic string) string {
 	const cause = " from the clock or from random values, which a replay cannot repeat"
 	switch v := volatileOf(g.inner(), topic, StreamsBefore(g, topic)); {
-	case v.decided != nil && delaysByWallClock(v.decided):
+	case v.decided != nil && v.decided.Verb == delay.Name:
 		return SubjectOf(g, v.decided.Name) + " holds records by a time or a key that comes" + cause
 	case v.decided != nil:
 		return SubjectOf(g, v.decided.Name) + " looks rows up by a key that comes" + cause
 	case v.Key && UseOf(g, topic).Upserts:
 		return "the keys of the rows come" + cause
+	}
+	return ""
+}
+
+// VolatileDelay names a step before a topic that holds records until a volatile time, or returns "". A
+// replay gives those records other times than the job has given them.
+func VolatileDelay(g *Graph, topic string) string {
+	if o := volatileOf(g.inner(), topic, StreamsBefore(g, topic)).postponer; o != nil {
+		return SubjectOf(g, o.Name)
 	}
 	return ""
 }
@@ -96,8 +108,11 @@ func (v *volatility) addOperator(o *dag.OperatorNode) {
 		onlyFillsField := (o.Op == dag.Project || o.Op == dag.Join) && slices.Contains(inOutputs, x.Program)
 		reads, readsKey := isVolatile(x.Program, in), v.keys[o.Name] && mayReadKey(x.Program)
 		v.Spreads = v.Spreads || !onlyFillsField && reads || readsKey
-		if (reads || readsKey) && (delaysByWallClock(o) || isLookupKey(o, x)) {
+		if (reads || readsKey) && (o.Verb == delay.Name || isLookupKey(o, x)) {
 			v.decided = o
+		}
+		if reads && o.Verb == delay.Name {
+			v.postponer = o
 		}
 	}
 	v.byStream[o.Name] = v.resultsOf(o, in)

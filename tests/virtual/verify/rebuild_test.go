@@ -74,3 +74,23 @@ func TestARebuildRefusesAnotherTimeOfADelay(t *testing.T) {
 		}
 	})
 }
+
+// A replay would hold all rows again, and the job would then send them a second time.
+func TestARebuildRefusesADelayFromTheClock(t *testing.T) {
+	testrun.Slow(t)
+	const script = sales + "SELECT id, amount FROM DELAY((SELECT id, amount, NOW() + INTERVAL '50' SECOND AS due " +
+		"FROM orders) PARTITION BY id, DESCRIPTOR(due));"
+	withJob(t, "job.sql", script, func(j *job) {
+		j.run()
+		j.order(1)
+		command := j.rebuild("id, amount FROM DELAY", "id, amount + 1 AS amount FROM DELAY")
+		j.running.Stop()
+		if command.Ended() && strings.Contains(command.Stderr.String(), "a time that comes from the clock") {
+			return
+		}
+		j.run()
+		j.pass(time.Minute)
+		j.t.Errorf("the rebuild is not refused, and the topic has %d records for 2 rows:\n%s%s",
+			len(j.kafka.ReadCommitted("sales")), &command.Stdout, &command.Stderr)
+	})
+}

@@ -237,6 +237,10 @@ func (j *Job) silence(plan *Rebuild) error {
 			return refuse("a window or a watermark has changed before topic %s, or the time of a DELAY, so its appended "+
 				"records would be lost or repeated; give its sink a new topic or a primary key", name)
 		}
+		if step := topology.VolatileDelay(j.Settings.Graph, name); step != "" {
+			return refuse("%s holds records until a time that comes from the clock or from random values, so topic %s "+
+				"would get the replayed ones again; give its sink a new topic or a primary key", step, name)
+		}
 		plan.Exact = true
 		waits = waits || was.Waits
 	}
