@@ -123,12 +123,13 @@ func passFailing(s *Subtask, c *chain, i int) error {
 		c.unsettled, c.passing.needsInput = true, true
 	}
 
-	if (c.unsettled || keeps) && st.failing.Len() > 0 {
+	isEarly := st.failing.Len() > 0 && s.opts.DefersErrors != nil && s.opts.DefersErrors()
+	if (c.unsettled || keeps || isEarly) && st.failing.Len() > 0 {
 		if err := refuseToStoreMerged(s, i); err != nil {
 			return err
 		}
 		c.passing.hold(s.opts.Index, topology.Target{Kind: topology.ToStep, Index: i}, st.failing.Stored())
-		c.passing.asksToSettle = c.passing.asksToSettle || !waits
+		c.passing.asksToSettle = c.passing.asksToSettle || !waits && !isEarly
 		return nil
 	}
 

@@ -400,6 +400,8 @@ type Options struct {
 	// Cutoffs tells where the input of each operator with windows is incomplete; see
 	// topology.Graph.Cutoffs. It may be nil.
 	Cutoffs cutoff.ByOperator
+	// DefersErrors, unless it is nil, reports whether the errors of rows must wait even at a settled barrier.
+	DefersErrors func() bool
 	// Verified is nil except in the replay of weir verify.
 	Verified verifying.ByOperator
 	// Skipped, unless it is nil, reports whether an administrator has skipped the input record of r

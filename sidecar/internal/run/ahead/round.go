@@ -67,10 +67,12 @@ type round struct {
 // results with the output topics. run returns the progress at the end of the round.
 func (r *Replay) run(ctx context.Context, at *restore.Point) (*checkpoint.Repair, error) {
 	n := &round{
-		replay: r, at: at, worker: worker.NewHost(r.env).Local(worker.NoLinks{}),
-		tracker: repair.NewTracker(at.WrittenBefore, at.Repair),
-		late:    lasting.NewLateJudge(r.env.Settings.Graph, at.Repair, at.WrittenBefore),
+		replay: r, at: at, tracker: repair.NewTracker(at.WrittenBefore, at.Repair),
+		late: lasting.NewLateJudge(r.env.Settings.Graph, at.Repair, at.WrittenBefore),
 	}
+	env := r.env
+	env.DefersErrors = n.hasInputLeft
+	n.worker = worker.NewHost(env).Local(worker.NoLinks{})
 	n.mu.damage, n.mu.delays = at.Lasting.Damage, map[int][]task.Delay{}
 	n.texts.Seeks = at.Seeks.Text()
 	defer n.worker.Close()
@@ -86,6 +88,12 @@ func (r *Replay) run(ctx context.Context, at *restore.Point) (*checkpoint.Repair
 		return nil, err
 	}
 	return n.tracker.Progress(), nil
+}
+
+// hasInputLeft reports whether no checkpoint has shown yet that all input is read. Until then, the round
+// may have read one partition far ahead of another, and so fail on a row that the job never had.
+func (n *round) hasInputLeft() bool {
+	return n.committed.Load() == 0 || n.tracker.Progress().Remaining > 0
 }
 
 // errDrained ends the other goroutines of a round once its coordinator has stopped without an

@@ -321,7 +321,7 @@ func (dep *Deployment) addSubtask(ctx context.Context, i int) error {
 		Bounded: dep.env.Settings.Bounded, NoRetries: dep.env.Settings.Bounded,
 		Finite: dep.env.Settings.Until != "", Cutoffs: dep.deploy.Cutoffs, Sample: dep.samplerOf(i),
 		Keep: dep.keepInFlight, SpillDir: dep.env.Settings.State.Dir, Verified: dep.env.Verified,
-		DelayedUntil: dep.delayedUntil(),
+		DelayedUntil: dep.delayedUntil(), DefersErrors: dep.env.DefersErrors,
 	})
 	if err == nil {
 		dep.noteMatchedJoins(i)

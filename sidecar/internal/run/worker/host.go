@@ -45,6 +45,8 @@ type Env struct {
 	JobStatus func() jobstatus.Status
 	// Bystander is nil in the job itself.
 	Bystander Bystander
+	// DefersErrors is task.Options.DefersErrors. It is nil in the job itself.
+	DefersErrors func() bool
 	// Verified is nil except in the replay of weir verify.
 	Verified verifying.ByOperator
 }
