@@ -57,7 +57,7 @@ type RebuildOptions struct {
 	// that replay uses the graph in the settings.
 	Compile func(context.Context) (*topology.Graph, error)
 
-	// suspects is nil except in the second pass of a verification; see Rebuild.withLaterCheckpoint.
+	// suspects is nil except in the second pass of a verification; see Rebuild.decideOnSuspects.
 	suspects map[string]*multiset.Suspects
 }
 

@@ -155,11 +155,6 @@ func (r *Rebuild) verify(ctx context.Context, progress Progress) error {
 		*r = *again
 		return r.verify(ctx, progress)
 	}
-	if again := r.withLaterCheckpoint(ctx); again != nil {
-		progress("some results match only records after the checkpoint, so the replay begins again, up to a later one")
-		*r = *again
-		return r.verify(ctx, progress)
-	}
 
 	counted := r.Differences
 	r.Differences = nil
@@ -177,7 +172,7 @@ func (r *Rebuild) verify(ctx context.Context, progress Progress) error {
 		}
 		r.Differences = append(r.Differences, d)
 	}
-	return nil
+	return r.decideOnSuspects(ctx, progress)
 }
 
 // countSettled counts the differences at a checkpoint, which it returns.

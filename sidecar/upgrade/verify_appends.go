@@ -3,7 +3,6 @@ package upgrade
 import (
 	"cmp"
 	"context"
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -164,16 +163,33 @@ func (r *Rebuild) finishAppendCheck(ctx context.Context, c *appendCheck, progres
 	return context.Cause(ctx)
 }
 
-// withLaterCheckpoint returns the plan of a second pass, if a result has matched only a record after the
-// checkpoint. That pass tells whether the result is lost; see internal/report/multiset/suspects.go. It
-// returns nil if there is no such result, or no such plan. The result then stays in doubt.
-func (r *Rebuild) withLaterCheckpoint(ctx context.Context) *Rebuild {
+// decideOnSuspects makes a second pass for each topic whose only differences are results that have matched
+// just a record after the checkpoint. That pass tells whether they are lost; see
+// internal/report/multiset/suspects.go. It could overlook any other difference, so it replaces no other
+// outcome. If it cannot compare a topic, the results stay in doubt.
+func (r *Rebuild) decideOnSuspects(ctx context.Context, progress Progress) error {
 	o := r.options
-	if o.suspects != nil || !slices.ContainsFunc(slices.Collect(maps.Values(r.suspects)), (*multiset.Suspects).Any) {
+	isDecided := func(topic string) bool { return !r.suspects[topic].NeedDecision() }
+	o.Also = slices.DeleteFunc(slices.Clone(o.Also), isDecided)
+	if o.suspects != nil || len(o.Also) == 0 {
 		return nil
 	}
 	o.suspects = r.suspects
-	return r.planAgain(ctx, o)
+	again := r.planAgain(ctx, o)
+	if again == nil {
+		return context.Cause(ctx)
+	}
+
+	progress("some results match only records after the checkpoint, so the replay begins again, up to a later one")
+	if err := again.verify(ctx, progress); err != nil {
+		return err
+	}
+	for _, d := range again.Differences {
+		if d.Appended != nil {
+			r.Differences[slices.Index(r.options.Also, d.Topic)] = d
+		}
+	}
+	return nil
 }
 
 // differenceOf gives the examples of a result the form in which the caller of Count decodes them.

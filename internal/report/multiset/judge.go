@@ -80,7 +80,11 @@ func (r *reporter) judgeExpected(c *copies) error {
 	r.Expired += left.match(n[Expirable])
 
 	later := left.match(n[Later])
-	r.Unsure += left.match(n[Earlier] + n[UnsureEarlier] - n[Optional] - crossed)
+	unsure := left.match(n[Earlier] + n[UnsureEarlier] - n[Optional] - crossed)
+	if unsure > 0 {
+		r.Unsure += unsure
+		r.Suspects.add(c.id)
+	}
 	if err := r.count(int64(left), verification.Missing, Required, noSample, c.expected); err != nil || later == 0 {
 		return err
 	}
@@ -152,6 +156,7 @@ func (r *reporter) judgeRows(l *lastRows) error {
 func (r *reporter) count(n int64, f verification.Fault, cause Class, actual, expected sampleRef) error {
 	isExample := false
 	for range n {
+		r.Suspects.noteFault(cause)
 		switch cause {
 		case Foreign:
 			isExample = r.output.CountInDoubt(f, r.opts.Foreign) || isExample

@@ -151,7 +151,7 @@ func TestOnlyItsTimestampProvesALaterRecord(t *testing.T) {
 
 func TestASecondComparisonDecidesOnTheSuspects(t *testing.T) {
 	first, err := addWords(newComparison(t, Options{}), "ra1 la2").Report(t.Context(), new(verification.Output))
-	if err != nil || !first.Suspects.Any() {
+	if err != nil || !first.Suspects.NeedDecision() {
 		t.Fatalf("got %+v and %v", first, err)
 	}
 	for words, want := range map[string]string{
@@ -161,6 +161,15 @@ func TestASecondComparisonDecidesOnTheSuspects(t *testing.T) {
 	} {
 		if got, _ := report(t, addWords(newComparison(t, Options{Previous: first.Suspects}), words)); got != want {
 			t.Errorf("%s: got %q, want %q", words, got, want)
+		}
+	}
+}
+
+func TestAnyOtherDifferenceRulesASecondComparisonOut(t *testing.T) {
+	for _, words := range []string{"ra1 pa1", "ra1 la2 rb1", "ra1 la2 pb1", "ra1 ra2 la3"} {
+		first, err := addWords(newComparison(t, Options{}), words).Report(t.Context(), new(verification.Output))
+		if err != nil || first.Suspects.NeedDecision() {
+			t.Errorf("%s: got %+v and %v", words, first.Suspects, err)
 		}
 	}
 }

@@ -14,16 +14,24 @@ const suspectDoubt = "the job has written an equal record after the compared che
 // maxSuspects limits the contents in Suspects. Beyond it, each content counts as a suspect.
 const maxSuspects = 100_000
 
-// Suspects is the set of contents for which a comparison had to rely on Later records.
+// Suspects is the set of contents for which a comparison had to rely on Later records, or on unsure ones.
 type Suspects struct {
 	seed maphash.Seed
 	ids  map[uint64]bool
+	// hasRecords is true if a record is missing unless a Later one is its match, and hasFaults if another
+	// record differs.
+	hasRecords, hasFaults bool
 }
 
 func newSuspects(seed maphash.Seed) *Suspects { return &Suspects{seed: seed, ids: map[uint64]bool{}} }
 
-// Any reports whether there is a suspect.
-func (s *Suspects) Any() bool { return len(s.ids) > 0 }
+// NeedDecision reports whether the suspects are the only differences, and there is one. s may be nil.
+func (s *Suspects) NeedDecision() bool { return s != nil && s.hasRecords && !s.hasFaults }
+
+// noteFault notes a difference. cause is the class of the record that causes it.
+func (s *Suspects) noteFault(cause Class) {
+	s.hasRecords, s.hasFaults = s.hasRecords || cause == Later, s.hasFaults || cause != Later
+}
 
 func (s *Suspects) add(id uint64) {
 	if len(s.ids) < maxSuspects {

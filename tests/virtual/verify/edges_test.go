@@ -42,9 +42,11 @@ func (j *job) sendOrder(id, amount int) {
 	j.kafka.Produce("orders", kafkatest.Record{Partition: int32(id % 2), Value: value})
 }
 
-func isReplaying(command *process.Process) bool {
-	return strings.Contains(command.Stdout.String()+command.Stderr.String(), "replaying the history")
+func replaysOf(command *process.Process) int {
+	return strings.Count(command.Stdout.String()+command.Stderr.String(), "replaying the history")
 }
+
+func isReplaying(command *process.Process) bool { return replaysOf(command) > 0 }
 
 // verifyDuring runs weir verify, and repeats work during its replay. It returns the status and the text.
 func (j *job) verifyDuring(work func(n int), flags ...string) (int, string) {
@@ -86,6 +88,39 @@ func TestAnEqualRecordAfterTheCheckpointHidesNoLoss(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The first replay finds the loss for certain. An equal record comes only during the second one.
+func TestASecondReplayHidesNoLossThatTheFirstHasFound(t *testing.T) {
+	testrun.Slow(t)
+	withJob(t, "job.sql", "SET 'weir.checkpoint.interval' = '20ms';"+pairs, func(j *job) {
+		j.run()
+		j.order(7, 1)
+		isLost := func(r *kgo.Record) bool { return string(r.Value) == `{"id":0,"amount":7}` }
+		isLate := func(r *kgo.Record) bool { return string(r.Value) == `{"id":0,"amount":1}` }
+		command, isFirst := (*process.Process)(nil), true
+		awaitReplay := func(n int) {
+			for !command.Ended() && replaysOf(command) < n {
+				j.pass(time.Millisecond)
+			}
+		}
+		lose := func(records []*kgo.Record) []*kgo.Record {
+			return slices.DeleteFunc(records, func(r *kgo.Record) bool { return isLost(r) || isFirst && isLate(r) })
+		}
+		undoFirst := tamper.With(j.t, j.kafka, "sales", lose)
+		command = j.start("verify", j.file)
+		awaitReplay(1)
+		j.sendOrder(0, 1)
+		j.pass(20 * time.Millisecond)
+		undoFirst()
+		isFirst = false
+		defer tamper.With(j.t, j.kafka, "sales", lose)()
+		awaitReplay(2)
+		j.sendOrder(0, 7)
+		if status := command.Wait(); status != differs {
+			j.t.Errorf("got status %d:\n%s%s", status, &command.Stdout, &command.Stderr)
+		}
+	})
 }
 
 // To the first replay, a record that the topic shows only later looks like one on its way.
@@ -199,9 +234,8 @@ func TestABusyJobWithEqualResultsIsRight(t *testing.T) {
 	}
 }
 
-// The replay has only the price of 0 at a checkpoint, and fails there. The job never had that sum.
-func TestAnErrorOfAMergedRowRepeatsNoResult(t *testing.T) {
-	testrun.Slow(t)
+// withPrices runs a job that divides by the sum of two prices, of which that in partition 0 is 0.
+func withPrices(t *testing.T, test func(*job)) {
 	const script = copies + upsertTable + `CREATE TABLE prices (id INT PRIMARY KEY NOT ENFORCED, shop INT, x INT)
   WITH ('connector' = 'upsert-kafka', 'topic' = 'prices', 'key.format' = 'json', 'value.format' = 'json');
 INSERT INTO others SELECT shop, 100 / SUM(x) FROM prices GROUP BY shop;`
@@ -212,28 +246,45 @@ INSERT INTO others SELECT shop, 100 / SUM(x) FROM prices GROUP BY shop;`
 			j.kafka.Produce("prices", kafkatest.Record{Partition: id, Key: key, Value: value})
 			j.order(1)
 		}
-		j.running.Stop()
+		test(j)
+	})
+}
 
+// Each replay has only the price of 0 at its first checkpoints. The job never had that sum. The first
+// replay fails on a merged row, and the second must neither fail nor count the earlier results again.
+func TestARowThatFailsOnlyDuringTheReplayIsNoError(t *testing.T) {
+	testrun.Slow(t)
+	withPrices(t, func(j *job) {
+		j.running.Stop()
 		command := j.start("verify", j.file)
-		// Partition 1 has no records for a while, or until a second replay has begun to read partition 0.
-		starts, until := 0, time.Now().Add(12*time.Second)
+		replays, until := 0, time.Time{}
 		isWithheld := func(p kmsg.FetchRequestTopicPartition) bool {
-			if p.Partition == 0 && p.FetchOffset == 0 {
-				starts++
-			}
-			return p.Partition == 1 && starts < 2 && time.Now().Before(until)
+			return p.Partition == 1 && time.Now().Before(until)
 		}
 		j.kafka.ControlKey(kmsg.Fetch.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) {
+			if n := replaysOf(command); n > replays {
+				replays, until = n, time.Now().Add(12*time.Second)
+			}
 			fetch, _ := req.(*kmsg.FetchRequest)
 			for i, topic := range fetch.Topics {
-				if isReplaying(command) && topic.Topic == "prices" {
+				if topic.Topic == "prices" {
 					fetch.Topics[i].Partitions = slices.DeleteFunc(topic.Partitions, isWithheld)
 				}
 			}
 			return nil, nil, false
 		})
-		if status := command.Wait(); status != right {
-			j.t.Errorf("got status %d:\n%s%s", status, &command.Stdout, &command.Stderr)
+		if status := command.Wait(); status != right || replays != 2 {
+			j.t.Errorf("got status %d after %d replays:\n%s%s", status, replays, &command.Stdout, &command.Stderr)
+		}
+	})
+}
+
+func TestARowThatStillFailsAtTheEndOfAReplayIsAnError(t *testing.T) {
+	testrun.Slow(t)
+	withPrices(t, func(j *job) {
+		command := j.rebuild("SUM(x)", "(SUM(x) - 1)", "--dry-run")
+		if command.Wait() == 0 || !strings.Contains(command.Stderr.String(), "division by zero") {
+			j.t.Errorf("the replay has not failed:\n%s%s", &command.Stdout, &command.Stderr)
 		}
 	})
 }
