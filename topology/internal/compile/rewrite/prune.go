@@ -18,7 +18,8 @@ import (
 // pruned record in the state lacks the columns that an edit may want.
 
 // pruneExchange drops unread columns at the key change before a verb with state, if no step stores
-// those records. A later pipeline therefore never meets them.
+// those records. A later pipeline meets them only if they wait in the backlog of a TTL. For that
+// case, ../migrate/waiting/pruned.go repeats how this rule chooses the columns.
 //
 // Below, only the price travels to the subtask of the shop, beside the key.
 //

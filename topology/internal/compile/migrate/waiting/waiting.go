@@ -272,7 +272,9 @@ func (r *planner) conversionOf(
 		undecoded = undecoded.Without(name)
 	}
 	// The records may also lack a field because the old pipeline has pruned it on their way here.
-	if stored.Decoded != nil && !undecoded.IsEmpty() || diff.PrunedInFlight(r.before, r.now, was.Name) {
+	isPruned := diff.PrunedInFlight(r.before, r.now, was.Name) ||
+		!stored.Changes && needsPrunedColumn(p, stored.Values, columns)
+	if stored.Decoded != nil && !undecoded.IsEmpty() || isPruned {
 		return nil, "they may lack a field that the old pipeline did not read"
 	}
 
