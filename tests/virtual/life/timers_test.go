@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/servicetest"
 )
 
@@ -64,7 +65,11 @@ var (
 )
 
 func TestLivesWithTimers(t *testing.T) { runTheme(t, "timers", 1, 1) }
-func TestLivesWithDelays(t *testing.T) { runTheme(t, "delays", 1, 1) }
+
+func TestLivesWithDelays(t *testing.T) {
+	testrun.Slow(t)
+	runTheme(t, "delays", 1, 1)
+}
 
 // tally keeps the sum and the count of the amounts of a key, and emits them only when a timer fires.
 func tally(in *servicetest.Invocation) error {

@@ -158,6 +158,11 @@ func (g *Graph) AddOperator(o OperatorNode) {
 	case o.Rows == nil:
 		l.Streams = both.Streams
 	}
+	g.appendOperator(o)
+}
+
+// appendOperator adds o to the list and to its index. The first operator with a name keeps that name.
+func (g *Graph) appendOperator(o OperatorNode) {
 	if g.positions == nil {
 		g.positions = map[string]int{}
 	}

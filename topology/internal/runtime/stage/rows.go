@@ -374,11 +374,7 @@ func (h *rows) Record(c *keyed.Call, r *record.Record) error {
 		h.byOffset = true
 		defer func() { h.byOffset = false }()
 	}
-	// With datedDeletes, a tombstone may be due later than its event time. That due time is meant
-	// for a second copy of the table, which sorts its changes for the readers that need the order
-	// of time. This copy takes its changes on arrival, so here the tombstone counts at its event
-	// time.
-	if h.arrival && h.datedDeletes && r.Value == nil && c.Time > r.Timestamp {
+	if h.isPostponedDelete(c, r) {
 		c.Time, r.Stamp = r.Timestamp, nil
 	}
 
@@ -400,6 +396,13 @@ func (h *rows) Record(c *keyed.Call, r *record.Record) error {
 		}
 	}
 	return h.apply(c, r, &s, last || h.listed)
+}
+
+// isPostponedDelete reports whether r is a tombstone that is due later than it counts here. With
+// datedDeletes, that due time is meant for a second copy of the table, which sorts its changes for the
+// readers that need the order of time. This copy takes its changes on arrival, so the event time counts.
+func (h *rows) isPostponedDelete(c *keyed.Call, r *record.Record) bool {
+	return h.arrival && h.datedDeletes && r.Value == nil && c.Time > r.Timestamp
 }
 
 // apply applies a change to the state s of its key. last is true if no further record of the key
