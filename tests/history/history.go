@@ -2,7 +2,6 @@
 package history
 
 import (
-	"crypto/rand"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -12,6 +11,7 @@ import (
 	"path/filepath"
 
 	"github.com/weirstream/weir/internal/testhook/testrun"
+	"github.com/weirstream/weir/tests/internal/filelock"
 )
 
 // MainPackage is the command in every release.
@@ -46,11 +46,17 @@ func Build(commit string) (string, error) {
 func LinkOnce(commit string, added []byte, link func(binary string) error) (string, error) {
 	name := fmt.Sprintf("weir-%s-%.4x", Version(commit), sha256.Sum256(added))
 	binary := filepath.Join(filepath.Dir(Source(commit)), "released-binaries", name)
+	// Parallel tests need the same release, and each would otherwise compile all of it.
+	lock, err := filelock.Wait(binary + ".lock")
+	if err != nil {
+		return "", err
+	}
+	defer lock.Close()
 	if _, err := os.Stat(binary); !errors.Is(err, fs.ErrNotExist) {
 		return binary, err
 	}
 
-	partial := binary + "." + rand.Text() // parallel tests may link the same release
+	partial := binary + ".partial"
 	if err := link(partial); err != nil {
 		return "", err
 	}

@@ -2,16 +2,15 @@ package programs
 
 import (
 	"fmt"
-	"os"
 	"os/exec"
 	"path"
 	"path/filepath"
 	"strings"
 	"sync"
-	"syscall"
 	"testing"
 
 	"github.com/weirstream/weir/internal/testhook/testrun"
+	"github.com/weirstream/weir/tests/internal/filelock"
 )
 
 // BuildWeir builds the weir command and returns its path. See Build.
@@ -45,18 +44,11 @@ func Build(t testing.TB, pkg string, tags ...string) string {
 // link brings a binary up to date. The tests of each package are a process of their own, so a file
 // lock makes the others wait for the first.
 func link(binary, pkg string, tags []string) error {
-	dir := filepath.Dir(binary)
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return err
-	}
-	lock, err := os.OpenFile(dir+".lock", os.O_CREATE|os.O_RDWR, 0o644)
+	lock, err := filelock.Wait(filepath.Dir(binary) + ".lock")
 	if err != nil {
 		return err
 	}
 	defer lock.Close()
-	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX); err != nil {
-		return fmt.Errorf("locking %s: %w", lock.Name(), err)
-	}
 
 	// With the commit in it, the binary would be out of date after each commit.
 	cmd := exec.Command("go", "-C", testrun.File("."), "build", "-buildvcs=false", "-ldflags=-s",
