@@ -19,7 +19,8 @@ import (
 
 // encoder implements schema.Encoder.
 type encoder struct {
-	fitter fitter
+	fitter  fitter
+	outline *outline
 	// fitsFirst is false as long as each value has been valid as it is, which spares it the fitting. The
 	// payload of a value is the same either way.
 	fitsFirst bool
@@ -32,7 +33,7 @@ func (m *message) NewEncoder() (schema.Encoder, error) {
 	if m.badPattern != nil {
 		return nil, m.badPattern
 	}
-	return &encoder{fitter: fitter{message: m}, fitsFirst: AddsOffsets(m)}, nil
+	return &encoder{fitter: fitter{message: m}, outline: m.outline(), fitsFirst: AddsOffsets(m)}, nil
 }
 
 // Encode implements schema.Encoder.
@@ -48,7 +49,7 @@ func (e *encoder) Encode(dst, value []byte) ([]byte, error) {
 	if err != nil {
 		return dst, err
 	}
-	if !e.fitsFirst && validate(all{e.fitter.selected}, value) == nil {
+	if !e.fitsFirst && e.validate(value) == nil {
 		return out, nil
 	}
 
@@ -69,7 +70,15 @@ func (e *encoder) appendFitted(dst []byte, dropsAllNulls bool) ([]byte, error) {
 	if err != nil {
 		return dst, err
 	}
-	return out, validate(all{e.fitter.selected}, out[len(dst):])
+	return out, e.validate(out[len(dst):])
+}
+
+// validate returns an error unless value satisfies the encoder's schema.
+func (e *encoder) validate(value []byte) error {
+	if e.outline.schema == nil && e.outline.allows(value) {
+		return nil
+	}
+	return validate(all{e.fitter.selected}, value)
 }
 
 // validate returns an error unless value, which is valid JSON, satisfies schemas.

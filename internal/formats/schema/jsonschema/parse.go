@@ -151,6 +151,7 @@ type message struct {
 	*parsed
 	selected *validator.Schema
 	typ      func() *schema.Type
+	outline  func() *outline
 	// view has the columns of a table, which only an encoder and Refuses need.
 	view schema.View
 }
@@ -158,6 +159,7 @@ type message struct {
 func (p *parsed) message(s *validator.Schema) *message {
 	m := &message{parsed: p, selected: s}
 	m.typ = sync.OnceValue(func() *schema.Type { return m.newWalker().typeOf(all{s}, 0) })
+	m.outline = sync.OnceValue(func() *outline { return p.outlineOf(s) })
 	return m
 }
 

@@ -1,0 +1,129 @@
+package jsonschema
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/internal/testhook/testrun"
+)
+
+// drawer draws schemas and values from few names and constants, so that they often fit each other.
+type drawer struct{ *rand.Rand }
+
+func (d drawer) one(texts ...string) string { return texts[d.IntN(len(texts))] }
+
+func (d drawer) some(most int, draw func() string) string {
+	parts := make([]string, d.IntN(most+1))
+	for i := range parts {
+		parts[i] = draw()
+	}
+	return strings.Join(parts, ",")
+}
+
+func (d drawer) name() string { return d.one(`'a'`, `'a'`, `'b'`, `'\u0061'`, `'\ud800'`, `'\ufffd'`) }
+
+func (d drawer) value(depth int) string {
+	switch kind := d.IntN(4); {
+	case depth > 0 && kind < 2:
+		return "{" + d.some(3, func() string { return d.name() + ": " + d.value(depth-1) }) + "}"
+	case depth > 0 && kind == 2:
+		return "[" + d.some(2, func() string { return d.value(depth - 1) }) + " ]"
+	}
+	return d.one("null", "true", "1", "-0", "1.0", "1.5", "1e2", "1E-2", "''", "'a'", "'2027-01-09'")
+}
+
+func (d drawer) schema(depth int) string {
+	if d.IntN(12) == 0 {
+		return d.one("true", "false")
+	}
+	return "{" + d.some(3, func() string { return d.keyword(depth) }) + "}"
+}
+
+func (d drawer) keyword(depth int) string {
+	inner := func() string { return d.schema(depth - 1) }
+	typed := func() string { return "{" + d.types() + "," + d.keyword(depth-1) + "}" }
+	switch kind := d.IntN(12); {
+	case kind == 0:
+		return d.one("'minimum':2", "'format':'date'", "'enum':[1,null]", "'minItems':1", "'maxProperties':1",
+			"'title':'t'", "'unevaluatedProperties':false", "'patternProperties':{'^b':{}}", "'prefixItems':[{}]")
+	case kind == 1:
+		return "'required':[" + d.name() + d.one("", ",'b'") + "]"
+	case kind == 2:
+		return "'$ref':" + d.one("'#'", "'#/definitions/d'")
+	case kind < 6 || depth <= 0:
+		return d.types()
+	case kind < 8:
+		return "'properties':{" + d.some(2, func() string { return d.name() + ":" + inner() }) + "}"
+	case kind == 8:
+		return d.one("'items':", "'additionalProperties':", "'additionalProperties':", "'not':") + inner()
+	case kind == 9:
+		return "'additionalProperties':false"
+	}
+	return d.one("'oneOf'", "'oneOf'", "'anyOf'", "'allOf'", "'items'") + ":[" + typed() + "," + d.one(typed(), inner()) + "]"
+}
+
+func (d drawer) types() string {
+	return "'type':" + d.one("'null'", "'boolean'", "'integer'", "'number'", "'string'", "'array'", "'object'", "'object'",
+		"['object','null']", "['integer','array']")
+}
+
+var drafts = []string{
+	"http://json-schema.org/draft-04/schema#", "http://json-schema.org/draft-07/schema#",
+	"https://json-schema.org/draft/2019-09/schema", "https://json-schema.org/draft/2020-12/schema",
+}
+
+func TestAnOutlineAllowsOnlyWhatTheLibraryAllows(t *testing.T) {
+	var valid, allowed, refused int
+	for seed := range testrun.Seeds(t, 2000) {
+		d := drawer{rand.New(rand.NewPCG(seed, 0))}
+		text := fmt.Sprintf("{'$schema':'%s','definitions':{'d':%s},%s,%s}",
+			d.one(drafts...), d.schema(2), d.keyword(3), d.one("'title':'t'", d.keyword(3)))
+		parsed, err := Format.Parse(source(text))
+		if err != nil {
+			continue // as with a boolean schema in draft 4
+		}
+		m := must(parsed.At(nil)).(*message)
+		if m.outline().schema != nil {
+			continue
+		}
+
+		for range 40 {
+			value := []byte(source(d.value(3)).Text)
+			isAllowed, err := m.outline().allows(value), validate(all{m.selected}, value)
+			switch {
+			case isAllowed && err != nil:
+				t.Fatalf("the outline of %s allows %s, but: %v", text, value, err)
+			case isAllowed:
+				valid, allowed = valid+1, allowed+1
+			case err == nil:
+				valid++
+			default:
+				refused++
+			}
+		}
+	}
+	if refused == 0 || allowed < valid*9/10 {
+		t.Errorf("outlines allow %d of %d valid values; %d values are invalid", allowed, valid, refused)
+	}
+}
+
+// Seen alone, the items of the list may be anything. The anchor of the outer schema makes them strings.
+func TestADynamicAnchorAppliesToTheSchemasWithin(t *testing.T) {
+	e := must(parse(`{'$schema':'https://json-schema.org/draft/2020-12/schema','$ref':'list',
+		'$defs':{'item':{'$dynamicAnchor':'item','type':'string'},
+		'list':{'$id':'list','items':{'$dynamicRef':'#item'},'$defs':{'item':{'$dynamicAnchor':'item'}}}}}`).NewEncoder())
+	must(e.Encode(nil, []byte(`["a"]`)))
+	_, err := e.Encode(nil, []byte(`[1]`))
+	wantError(t, err, "expected string, found number")
+}
+
+func TestAPlainSchemaNeedsNoTreeOfTheValue(t *testing.T) {
+	e := must(parse(`{'type':'object','required':['id'],'additionalProperties':false,'properties':{'id':{'type':'integer'},
+		'next':{'oneOf':[{'type':'null'},{'$ref':'#'}]},'tags':{'type':['array','null'],'items':{'type':'string'}}}}`).NewEncoder())
+	value, out := []byte(`{"id":1,"tags":["a"],"next":{"id":2,"next":null}}`), make([]byte, 0, 100)
+	if n := testing.AllocsPerRun(10, func() { must(e.Encode(out, value)) }); n > 0 {
+		t.Errorf("a value takes %v allocations", n)
+	}
+}
