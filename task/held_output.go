@@ -45,8 +45,9 @@ type heldOutput struct {
 	// barrier has stored some.
 	carried, stored bool
 	// early counts the rows that have left the log since the last barrier, for lack of space.
-	early    int64
-	patience patience
+	early int64
+	// patience runs while barriers are incomplete, and unaligned while they lack the raised time.
+	patience, unaligned patience
 	// verdict is that of the barrier which is passing, or of the last one.
 	verdict verdict
 }
@@ -281,7 +282,8 @@ func (h *heldOutput) weigh(s *Subtask, c *chain) verdict {
 		writeBy: now.Add(s.opts.SettleTimeout),
 	}
 	v.overdue = h.patience.isOver(v.incomplete, now)
-	if v.overdue {
+	// One unaligned barrier at the end of a long wait must not end the doubt, because the next can settle it.
+	if h.unaligned.isOver(c.raisedUnknown, now) {
 		v.raised = c.raised
 	}
 	v.holds = v.incomplete && !v.overdue || c.unsettled && !h.log.hasBlocks()
@@ -366,6 +368,11 @@ func (h *heldOutput) finish(s *Subtask, c *chain) error {
 		h.count(s, notice.UnsettledHeld, held)
 	}
 	cp.asksToSettle = cp.asksToSettle || v.asksToSettle && (held > 0 || h.early > 0)
+	// Nobody waits for an output that holds nothing. The job may now be idle for long, without barriers,
+	// and that time must not count against the next change.
+	if held == 0 && !v.overdue {
+		h.patience, h.unaligned = patience{}, patience{}
+	}
 	h.stored, h.carried, h.early = held > 0, held > 0 || c.unsettled, 0
 	h.overflowed = h.overflowed && !h.log.isEmpty()
 	return nil

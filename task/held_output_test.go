@@ -121,9 +121,38 @@ func TestSortedRowsWaitForAnAlignedBarrierForHalfAMinute(t *testing.T) {
 	}
 }
 
+func TestSortedRowsOutlastOneUnalignedBarrierAfterALongWait(t *testing.T) {
+	r := newHeldRig(t, topology.Output{MergedByTime: true})
+	r.c.unsettled, r.c.raised = true, record.EndOfTime-1
+	r.send("a", []byte("1"))
+	r.barrier()
+
+	r.now = r.now.Add(maxHold)
+	r.c.raised, r.c.raisedUnknown = 0, true
+	r.barrier()
+	if len(r.written) > 0 {
+		t.Errorf("the topic has %q", r.written)
+	}
+}
+
+// The last barrier before a quiet period is unaligned, and so is the first one after it.
+func TestAQuietPeriodDoesNotCountAsHolding(t *testing.T) {
+	r := newHeldRig(t, topology.Output{MergedByTime: true})
+	r.c.unsettled, r.c.raisedUnknown = true, true
+	r.barrier()
+
+	r.now = r.now.Add(maxHold)
+	r.send("a", []byte("1"))
+	r.barrier()
+	if len(r.written) > 0 {
+		t.Errorf("the topic has %q", r.written)
+	}
+}
+
 func TestTombstonesBeyondTheMemoryAreWrittenAfterHalfAMinute(t *testing.T) {
 	r := newHeldRig(t, topology.Output{})
 	r.c.unsettled = true
+	r.sendAll(1, nil)
 	r.barrier()
 	r.now = r.now.Add(maxHold)
 	r.barrier()

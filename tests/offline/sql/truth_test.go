@@ -172,6 +172,11 @@ func (r *truthRun) commit() {
 		}
 	}
 	for range 12 { // each step that sorts measures its own quiet period
+		// Rows are held for a limited time, during which the coordinator skips no checkpoint.
+		for i := 0; r.HasInFlight() && i < 10; i++ {
+			r.Wait(time.Second)
+			must(r.t, r.Commit(r.t.Context()))
+		}
 		r.Wait(10 * time.Second)
 		must(r.t, r.Settle(r.t.Context()))
 	}
