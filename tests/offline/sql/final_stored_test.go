@@ -106,7 +106,9 @@ sinks:
 func TestStoredFinalRowsContinue(t *testing.T) {
 	testrun.Slow(t)
 	events := lifeEvents(rand.New(rand.NewPCG(1, 0)), []int{lifeTTL + 1})
-	before, after := events[:60], events[60:200]
+	// A part of a change always waits in waitingPipeline, so a restored sink is silent for 30 seconds.
+	// Half of the later events must take longer than that.
+	before, after := events[:60], events[60:340]
 
 	for path, stored := range map[string]struct {
 		pipeline string

@@ -179,6 +179,9 @@ func TestEveryBoundedTimeFeedsEveryTimeOperation(t *testing.T) {
 
 			queries++
 			tables := fmt.Sprintf(timedTables, setting.zone, setting.timeType)
+			if seed%3 == 0 { // rates is quiet, and follows the other tables only with this setting
+				tables = "SET 'table.exec.source.idle-timeout' = '30 s';" + tables
+			}
 			if seed%5 < 2 { // all rows lie within this TTL
 				tables = strings.Replace(tables, "ttl' = '0'", "ttl' = '12 h'", 1)
 			}
