@@ -45,9 +45,11 @@ type heldOutput struct {
 	// barrier has stored some.
 	carried, stored bool
 	// early counts the rows that have left the log since the last barrier, for lack of space.
-	early int64
-	// patience runs while barriers are incomplete, and unaligned while they lack the raised time.
-	patience, unaligned patience
+	// earlyDue is at most the due time of each.
+	early, earlyDue int64
+	// incompleteFor measures successive incomplete barriers, and raisedUnknownFor those that lack the
+	// raised time. Both begin with a barrier that leaves rows here.
+	incompleteFor, raisedUnknownFor patience
 	// verdict is that of the barrier which is passing, or of the last one.
 	verdict verdict
 }
@@ -56,7 +58,7 @@ type heldOutput struct {
 type verdict struct {
 	checkpoint record.CheckpointID
 	// incomplete is true if a change may have reached the output only in part. overdue is true if that
-	// has been so at all barriers for maxHold.
+	// has been so at all barriers for maxHold, since one that held rows.
 	incomplete, overdue bool
 	// holds is true if the rows in doubt must stay. asksToSettle is true if a pause of the sources
 	// would end that.
@@ -198,6 +200,9 @@ func (h *heldOutput) freeMemory(s *Subtask) error {
 		}
 	}
 
+	if h.early == 0 || h.log.firstDue < h.earlyDue {
+		h.earlyDue = h.log.firstDue
+	}
 	for range 2 {
 		rows, err := h.log.takeOldest()
 		if err != nil {
@@ -273,17 +278,16 @@ func (h *heldOutput) pass(s *Subtask, c *chain) (more bool, err error) {
 // weigh returns the verdict of the barrier that is passing c, except for the field writing.
 //
 // Only the end of unfinished work is certain to come. So after maxHold, an output no longer waits
-// for records in the state of a step or for an unknown raised time, and holds no more than its memory
-// takes.
+// for records in the state of a step, and holds no more than its memory takes.
 func (h *heldOutput) weigh(s *Subtask, c *chain) verdict {
 	now, waits := s.opts.Now(), c.waiting.has(h.index)
 	v := verdict{
 		checkpoint: c.passing.id, incomplete: c.unsettled || waits, raised: c.raisedBound(),
 		writeBy: now.Add(s.opts.SettleTimeout),
 	}
-	v.overdue = h.patience.isOver(v.incomplete, now)
-	// One unaligned barrier at the end of a long wait must not end the doubt, because the next can settle it.
-	if h.unaligned.isOver(c.raisedUnknown, now) {
+	v.overdue = h.incompleteFor.isOver(v.incomplete, now)
+	// An unknown raised time is ignored only after maxHold of successive unaligned barriers.
+	if h.raisedUnknownFor.isOver(c.raisedUnknown, now) {
 		v.raised = c.raised
 	}
 	v.holds = v.incomplete && !v.overdue || c.unsettled && !h.log.hasBlocks()
@@ -302,7 +306,7 @@ func (h *heldOutput) judge(s *Subtask, c *chain) error {
 	// Between two complete barriers, a step that nets emits only the last row of each key, so writing
 	// it early is harmless. So is any row of a table that has merged its changes by time.
 	mayRepeat := !h.planned.Netted || h.mayRepeatKeys()
-	if inDoubt && (v.incomplete || mayRepeat) {
+	if (inDoubt || isDueBy(h.earlyDue, v.raised)) && (v.incomplete || mayRepeat) {
 		h.count(s, notice.UnsettledWritten, int(h.early))
 	}
 	switch {
@@ -368,10 +372,11 @@ func (h *heldOutput) finish(s *Subtask, c *chain) error {
 		h.count(s, notice.UnsettledHeld, held)
 	}
 	cp.asksToSettle = cp.asksToSettle || v.asksToSettle && (held > 0 || h.early > 0)
-	// Nobody waits for an output that holds nothing. The job may now be idle for long, without barriers,
-	// and that time must not count against the next change.
+	// If the output holds nothing, the job may go idle and skip its barriers. That time must not count
+	// against the next change. An overdue output stays so until a complete barrier, or a long backlog
+	// would have results only every maxHold.
 	if held == 0 && !v.overdue {
-		h.patience, h.unaligned = patience{}, patience{}
+		h.incompleteFor, h.raisedUnknownFor = patience{}, patience{}
 	}
 	h.stored, h.carried, h.early = held > 0, held > 0 || c.unsettled, 0
 	h.overflowed = h.overflowed && !h.log.isEmpty()

@@ -24,10 +24,12 @@ type heldRig struct {
 	now     time.Time
 	last    record.CheckpointID
 	written []string
+	// timestamp is that of the next rows.
+	timestamp int64
 }
 
 func newHeldRig(t *testing.T, planned topology.Output) *heldRig {
-	r := &heldRig{t: t, now: time.Unix(100, 0)}
+	r := &heldRig{t: t, now: time.Unix(100, 0), timestamp: 5}
 	r.s = timedSubtask(t, &endlessFanOut{}, mapState{&tableMap{}}, &r.now)
 	r.s.opts.Sink, r.s.opts.SpillDir, r.c = r, t.TempDir(), r.s.chains[1]
 	planned.Name, planned.Tombstones = "out", deletion.HoldAll
@@ -48,7 +50,7 @@ func (r *heldRig) Write(_ int, records []record.Record) error {
 
 // send gives the output a row, or a tombstone for nil.
 func (r *heldRig) send(key string, value []byte) {
-	row := record.Record{Key: []byte(key), Value: value, Group: record.NoGroup, Timestamp: 5}
+	row := record.Record{Key: []byte(key), Value: value, Group: record.NoGroup, Timestamp: r.timestamp}
 	if err := r.h.add(r.s, []record.Record{row}); err != nil {
 		r.t.Fatal(err)
 	}
@@ -123,15 +125,33 @@ func TestSortedRowsWaitForAnAlignedBarrierForHalfAMinute(t *testing.T) {
 
 func TestSortedRowsOutlastOneUnalignedBarrierAfterALongWait(t *testing.T) {
 	r := newHeldRig(t, topology.Output{MergedByTime: true})
-	r.c.unsettled, r.c.raised = true, record.EndOfTime-1
+	r.holdUntilOverdue()
+
+	r.c.unsettled, r.c.raisedUnknown, r.timestamp = true, true, r.timestamp+1
+	r.send("a", []byte("2"))
+	r.barrier()
+	if !slices.Equal(r.written, []string{"a=1"}) {
+		t.Errorf("the topic has %q", r.written)
+	}
+}
+
+// holdUntilOverdue sends a row with a raised time, of which a part waits in a step for maxHold.
+func (r *heldRig) holdUntilOverdue() {
+	r.c.waiting, r.c.raised = setOf(0), r.timestamp
 	r.send("a", []byte("1"))
 	r.barrier()
-
 	r.now = r.now.Add(maxHold)
-	r.c.raised, r.c.raisedUnknown = 0, true
 	r.barrier()
-	if len(r.written) > 0 {
-		t.Errorf("the topic has %q", r.written)
+}
+
+func TestSortedRowsThatAllLeaveEarlyAreCounted(t *testing.T) {
+	r := newHeldRig(t, topology.Output{MergedByTime: true})
+	r.holdUntilOverdue()
+
+	r.send("b", make([]byte, r.h.limit))
+	r.barrier()
+	if n := r.notices(notice.UnsettledWritten); len(r.written) != 2 || n != 2 {
+		t.Errorf("the topic has %d rows, and the notice counts %d", len(r.written), n)
 	}
 }
 
