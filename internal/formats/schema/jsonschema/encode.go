@@ -3,6 +3,7 @@ package jsonschema
 import (
 	"bytes"
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -75,7 +76,8 @@ func (e *encoder) appendFitted(dst []byte, dropsAllNulls bool) ([]byte, error) {
 
 // validate returns an error unless value satisfies the encoder's schema.
 func (e *encoder) validate(value []byte) error {
-	if e.outline.schema == nil && e.outline.allows(value) {
+	// An outline that is only a schema would run the library twice for an invalid value.
+	if e.outline.schema == nil && e.outline.isSurelyValid(value) {
 		return nil
 	}
 	return validate(all{e.fitter.selected}, value)
@@ -83,7 +85,7 @@ func (e *encoder) validate(value []byte) error {
 
 // validate returns an error unless value, which is valid JSON, satisfies schemas.
 func validate(schemas all, value []byte) error {
-	tree, err := validator.UnmarshalJSON(bytes.NewReader(value))
+	tree, err := treeOf(value)
 	if err != nil {
 		return err
 	}
@@ -93,6 +95,20 @@ func validate(schemas all, value []byte) error {
 		}
 	}
 	return nil
+}
+
+// treeOf returns valid JSON as the library's Go value. An outline asks for many single strings and
+// numbers, and a decoder for each would cost more than their validation.
+func treeOf(value []byte) (any, error) {
+	switch typeOfText(value) {
+	case strs:
+		return unquoted(value), nil
+	case integers, fractions:
+		return json.Number(value), nil
+	case booleans:
+		return value[0] == 't', nil
+	}
+	return validator.UnmarshalJSON(bytes.NewReader(value))
 }
 
 // violation is one cause of a failed validation. The library's own messages are not used, because

@@ -1,10 +1,13 @@
 package jsonschema
 
 import (
+	"bytes"
 	"fmt"
 	"math/rand/v2"
 	"strings"
 	"testing"
+
+	validator "github.com/santhosh-tekuri/jsonschema/v6"
 
 	"github.com/weirstream/weir/internal/testhook/testrun"
 )
@@ -31,7 +34,8 @@ func (d drawer) value(depth int) string {
 	case depth > 0 && kind == 2:
 		return "[" + d.some(2, func() string { return d.value(depth - 1) }) + " ]"
 	}
-	return d.one("null", "true", "1", "-0", "1.0", "1.5", "1e2", "1E-2", "''", "'a'", "'2027-01-09'")
+	return d.one("null", "true", "1", "-0", "1.0", "1.5", "1e2", "1E-2", "''", "'a'", `'\u0061'`, `'\ud800'`,
+		"'2027-01-09'")
 }
 
 func (d drawer) schema(depth int) string {
@@ -46,7 +50,7 @@ func (d drawer) keyword(depth int) string {
 	typed := func() string { return "{" + d.types() + "," + d.keyword(depth-1) + "}" }
 	switch kind := d.IntN(12); {
 	case kind == 0:
-		return d.one("'minimum':2", "'format':'date'", "'enum':[1,null]", "'minItems':1", "'maxProperties':1",
+		return d.one("'minimum':2", "'format':'date'", `'enum':[1,null,true,'a','\ufffd']`, "'minItems':1", "'maxProperties':1",
 			"'title':'t'", "'unevaluatedProperties':false", "'patternProperties':{'^b':{}}", "'prefixItems':[{}]")
 	case kind == 1:
 		return "'required':[" + d.name() + d.one("", ",'b'") + "]"
@@ -91,7 +95,8 @@ func TestAnOutlineAllowsOnlyWhatTheLibraryAllows(t *testing.T) {
 
 		for range 40 {
 			value := []byte(source(d.value(3)).Text)
-			isAllowed, err := m.outline().allows(value), validate(all{m.selected}, value)
+			tree := must(validator.UnmarshalJSON(bytes.NewReader(value)))
+			isAllowed, err := m.outline().isSurelyValid(value), m.selected.Validate(tree)
 			switch {
 			case isAllowed && err != nil:
 				t.Fatalf("the outline of %s allows %s, but: %v", text, value, err)
@@ -125,5 +130,12 @@ func TestAPlainSchemaNeedsNoTreeOfTheValue(t *testing.T) {
 	value, out := []byte(`{"id":1,"tags":["a"],"next":{"id":2,"next":null}}`), make([]byte, 0, 100)
 	if n := testing.AllocsPerRun(10, func() { must(e.Encode(out, value)) }); n > 0 {
 		t.Errorf("a value takes %v allocations", n)
+	}
+}
+
+func TestReferencesShareTheOutlineOfTheirProperties(t *testing.T) {
+	o := parse(`{'type':'object','properties':{'a':{'$ref':'#'},'b':{'oneOf':[{'type':'null'},{'$ref':'#'}]}}}`).(*message).outline()
+	if a, b := o.members.named["a"], o.members.named["b"]; a.members != o.members || b.members != o.members {
+		t.Error("a reference has a copy of the properties")
 	}
 }
