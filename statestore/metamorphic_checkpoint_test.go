@@ -71,23 +71,27 @@ func (p *play) store() {
 	ctx, cancel := context.WithCancel(p.Context())
 	p.giveUp = cancel
 	go func(s *scene) {
-		p.disk.shakes.Store(true)
-		defer p.disk.shakes.Store(false)
-		for _, snap := range s.frozen {
-			h, err := snap.Persist(ctx, files)
-			for errors.Is(err, errMood) {
-				h, err = snap.Persist(ctx, files)
-			}
-			if err != nil {
-				s.stored <- err
-				return
-			}
-			s.handles = append(s.handles, h)
-		}
-		var err error
-		s.handles, err = p.journal.Append(ctx, s.n, s.handles)
-		s.stored <- err
+		s.stored <- p.persist(ctx, s, files)
 	}(p.acting)
+}
+
+// persist stores a checkpoint while the disk fails at random. Those failures have ended when it
+// returns, because a restore may follow, which does not try again.
+func (p *play) persist(ctx context.Context, s *scene, files *moody) (err error) {
+	p.disk.shakes.Store(true)
+	defer p.disk.shakes.Store(false)
+	for _, snap := range s.frozen {
+		h, err := snap.Persist(ctx, files)
+		for errors.Is(err, errMood) {
+			h, err = snap.Persist(ctx, files)
+		}
+		if err != nil {
+			return err
+		}
+		s.handles = append(s.handles, h)
+	}
+	s.handles, err = p.journal.Append(ctx, s.n, s.handles)
+	return err
 }
 
 // wait waits until nothing is being stored. Most checkpoints are committed then.
