@@ -50,8 +50,9 @@ func (d drawer) keyword(depth int) string {
 	typed := func() string { return "{" + d.types() + "," + d.keyword(depth-1) + "}" }
 	switch kind := d.IntN(12); {
 	case kind == 0:
-		return d.one("'minimum':2", "'format':'date'", `'enum':[1,null,true,'a','\ufffd']`, "'minItems':1", "'maxProperties':1",
-			"'title':'t'", "'unevaluatedProperties':false", "'patternProperties':{'^b':{}}", "'prefixItems':[{}]")
+		return d.one("'minimum':2", "'format':'date'", `'enum':[1,null,true,'a','\ufffd']`, "'minItems':1",
+			"'maxProperties':1", "'title':'t'", "'unevaluatedProperties':false", "'patternProperties':{'^b':{}}",
+			"'prefixItems':[{}]")
 	case kind == 1:
 		return "'required':[" + d.name() + d.one("", ",'b'") + "]"
 	case kind == 2:
@@ -65,7 +66,8 @@ func (d drawer) keyword(depth int) string {
 	case kind == 9:
 		return "'additionalProperties':false"
 	}
-	return d.one("'oneOf'", "'oneOf'", "'anyOf'", "'allOf'", "'items'") + ":[" + typed() + "," + d.one(typed(), inner()) + "]"
+	keyword := d.one("'oneOf'", "'oneOf'", "'anyOf'", "'allOf'", "'items'")
+	return keyword + ":[" + typed() + "," + d.one(typed(), inner()) + "]"
 }
 
 func (d drawer) types() string {
@@ -134,7 +136,8 @@ func TestAPlainSchemaNeedsNoTreeOfTheValue(t *testing.T) {
 }
 
 func TestReferencesShareTheOutlineOfTheirProperties(t *testing.T) {
-	o := parse(`{'type':'object','properties':{'a':{'$ref':'#'},'b':{'oneOf':[{'type':'null'},{'$ref':'#'}]}}}`).(*message).outline()
+	m := parse(`{'type':'object','properties':{'a':{'$ref':'#'},'b':{'oneOf':[{'type':'null'},{'$ref':'#'}]}}}`)
+	o := m.(*message).outline()
 	if a, b := o.members.named["a"], o.members.named["b"]; a.members != o.members || b.members != o.members {
 		t.Error("a reference has a copy of the properties")
 	}

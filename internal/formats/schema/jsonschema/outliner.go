@@ -114,7 +114,8 @@ func (b outliner) add(o *outline, s *validator.Schema) {
 	types := variant{s}.types()
 	o.types |= types
 	if types&arrays != 0 {
-		if o.items = b.of(s.Items); s.Items2020 != nil {
+		o.items = b.of(s.Items)
+		if s.Items2020 != nil {
 			o.items = b.of(s.Items2020)
 		}
 	}
