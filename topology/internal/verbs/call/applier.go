@@ -38,8 +38,7 @@ type applier struct {
 	// released counts the records that have left the queue. The item in a lane has the number of its
 	// record as its offset.
 	released int64
-	// sent counts the items without a key that the lanes have got.
-	sent int
+	turns    turns
 	// resultBytes is the size of the results in answers.
 	resultBytes int
 
@@ -102,23 +101,12 @@ func (o *applier) take(_ *record.Batch, r *record.Record) (keep bool, err error)
 	return false, nil
 }
 
-// send adds the call for r to a lane, and returns that. The calls of one key share a lane, and so keep
-// their order. Those without a key take the lanes in turn.
-func (o *applier) send(r *record.Record, arguments []byte) (l *lane) {
-	call := record.Record{Value: arguments, Offset: o.released + int64(len(o.answers))}
-	if r.Key == nil {
-		l = o.all[o.sent%len(o.all)]
-		o.sent++
-	} else {
-		r.Group = o.ctx.Group(r)
-		l = o.laneFor(r)
-	}
-	if o.routes != nil { // a key keeps its lane until its last item has left
-		call.Key = r.Key
-		o.routes.add(r.Key, l)
-	}
+// send adds the call for r to a lane, and returns that.
+func (o *applier) send(r *record.Record, arguments []byte) *lane {
+	number := o.released + int64(len(o.answers))
+	l := o.all[o.turns.next(r.Key, number, o.released, len(o.all))]
 	// The hold of the lane's item, 0, is never read. Advance uses the holds in o.queue.
-	l.backlog.add(&call, nil, 0)
+	l.backlog.add(&record.Record{Value: arguments, Offset: number}, nil, 0)
 	return l
 }
 
