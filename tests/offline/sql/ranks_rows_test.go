@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"strings"
+	"slices"
 	"testing"
 	"time"
 
@@ -74,9 +75,14 @@ func TestARandomTopNWritesOnlyTheRowsThatChange(t *testing.T) {
 		job, err := offline.Start(o)
 		must(t, err)
 
+		// isMerged tells for each result whether rows were held before it. It may then stand for several
+		// causes that undo each other.
+		var isMerged []bool
 		for i := range rankingsStored {
+			wasHeld := job.HasInFlight()
 			appendOneChange(t, job, random, i)
 			must(t, job.Commit(t.Context()))
+			isMerged = append(isMerged, slices.Repeat([]bool{wasHeld}, len(job.Output("best"))-len(isMerged))...)
 			if random.IntN(20) == 0 {
 				must(t, job.Restart(job.Options()))
 			}
@@ -84,8 +90,9 @@ func TestARandomTopNWritesOnlyTheRowsThatChange(t *testing.T) {
 
 		// A result has the time of its cause. One cause must write a row at most once, and only to change it.
 		last := map[string]record.Record{}
-		for _, r := range job.Output("best") {
-			if was := last[string(r.Key)]; was.Timestamp == r.Timestamp || bytes.Equal(was.Value, r.Value) {
+		for i, r := range job.Output("best") {
+			was := last[string(r.Key)]
+			if was.Timestamp == r.Timestamp || bytes.Equal(was.Value, r.Value) && !isMerged[i] {
 				t.Fatalf("seed %d: the row %s got %q, and then %q\n%s", seed, r.Key, was.Value, r.Value, script)
 			}
 			last[string(r.Key)] = r

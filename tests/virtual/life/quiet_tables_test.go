@@ -291,7 +291,11 @@ func (m *market) check() {
 		slowest := slices.MinFunc(q.inputs, progress)
 		sentAt := append([]int{0}, m.producers[slowest].sentAt...)
 		isQuiet := now-max(sentAt[len(sentAt)-1], m.startedAt) >= verdictDelay
-		isBehind := progress(slices.MaxFunc(q.inputs, progress), slowest) > verdictDelay
+		isBehind := slices.ContainsFunc(q.inputs, func(table string) bool {
+			// After a pause, the job may read the other table only once a partition of that is idle.
+			read, _ := slices.BinarySearch(m.producers[table].sentAt, now-verdictDelay)
+			return read > len(m.producers[slowest].sentAt)+3
+		})
 		if q.waits && missing < len(m.producers[sales].sentAt) && isQuiet && isBehind {
 			m.expectWait(name, slowest)
 		}
