@@ -20,6 +20,7 @@ import (
 // a terminal reaches only the parent. One goroutine uses an Instance.
 type Instance struct {
 	command []string
+	flags   []string
 	env     []string
 	log     *os.File
 	// logStart is the offset in log at which the output of the process started last begins.
@@ -41,6 +42,9 @@ func New(logPath string, env []string, command ...string) (*Instance, error) {
 // Close closes the log. The process must have ended.
 func (i *Instance) Close() error { return i.log.Close() }
 
+// SetFlags gives later starts these arguments after those of the command.
+func (i *Instance) SetFlags(flags ...string) { i.flags = flags }
+
 // Start starts the process. None may be running. env is added to its environment for this time only.
 func (i *Instance) Start(env ...string) error {
 	end, err := i.log.Seek(0, io.SeekCurrent)
@@ -48,7 +52,8 @@ func (i *Instance) Start(env ...string) error {
 		return fmt.Errorf("log of the instance: %w", err)
 	}
 	i.logStart.Store(end)
-	i.process = exec.Command(i.command[0], i.command[1:]...) //nolint:noctx // its life is ended by Stop and Kill
+	args := slices.Concat(i.command[1:], i.flags)
+	i.process = exec.Command(i.command[0], args...) //nolint:noctx // its life is ended by Stop and Kill
 	i.process.Env, i.process.Stdout, i.process.Stderr = slices.Concat(i.env, env), i.log, i.log
 	i.process.SysProcAttr = ofItsOwnGroup()
 	if err := i.process.Start(); err != nil {

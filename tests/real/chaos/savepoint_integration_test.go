@@ -14,6 +14,7 @@ import (
 
 	"github.com/weirstream/weir/internal/testhook/failpoint"
 	"github.com/weirstream/weir/internal/testhook/testrun"
+	"github.com/weirstream/weir/tests/consenttest"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/programs"
 )
@@ -37,7 +38,8 @@ func TestSavepointUnderLoad(t *testing.T) {
 	b.perUser = "users"
 	b.change(file, "  per_user:", "  users:\n    previously: per_user", "from: per_user", "from: users",
 		"last: last(id)", "last: last(id), slowest: max(latency_ms)")
-	plan := strings.Join(strings.Fields(b.weir("plan", file, "--against", "savepoint:stopped")), " ")
+	consent := offeredConsent(t, exec.Command(b.program, "plan", file, "--against", "savepoint:stopped"))
+	plan := strings.Join(strings.Fields(b.weir("plan", file, "--against", "savepoint:stopped", consent)), " ")
 	for _, fate := range []string{
 		"valid kept it has no state", "users migrated it was renamed from per_user",
 		"users slowest new max(latency_ms) starts",
@@ -47,7 +49,7 @@ func TestSavepointUnderLoad(t *testing.T) {
 		}
 	}
 	env := []string{"WEIR__STATE__BACKEND=fs", "WEIR__PARALLELISM=3", "WEIR__STATE__DIR=" + filepath.Join(b.Dir, "other")}
-	b.job = programs.Prepare(t, "weir", env, b.program, "run", file, "--from-savepoint", "stopped", "--claim")
+	b.job = programs.Prepare(t, "weir", env, b.program, "run", file, "--from-savepoint", "stopped", "--claim", consent)
 	b.members[0].Instance = b.job
 	for _, p := range []failpoint.Point{failpoint.Restored, failpoint.ManifestWritten, failpoint.TransactionCommitted} {
 		b.dies(p, 0)
@@ -58,6 +60,16 @@ func TestSavepointUnderLoad(t *testing.T) {
 	b.kill()
 	b.awaitCommit("a kill")
 	b.judge()
+}
+
+// offeredConsent runs a command that must refuse an added aggregate, and returns the flag that it offers.
+func offeredConsent(t *testing.T, cmd *exec.Cmd) string {
+	t.Helper()
+	out, err := cmd.CombinedOutput()
+	if exit, ok := errors.AsType[*exec.ExitError](err); !ok || exit.ExitCode() != operatorDecides {
+		t.Fatalf("%v: %v, want status %d\n%s", cmd.Args, err, operatorDecides, out)
+	}
+	return consenttest.Flag(t, string(out), "--accept-nulls=")
 }
 
 // badChanges returns pipeline edits that would lose state or read input again, keyed by the

@@ -5,6 +5,7 @@ package chaos
 import (
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -53,9 +54,13 @@ func TestASQLJobIsUpgradedBetweenKills(t *testing.T) {
 	before := slices.Concat(revenueRows(0, false), revenueRows(2, false))
 	s.await("revenue", before)
 
-	s.write(strings.NewReplacer("total BIGINT", "total BIGINT, most INT", "AS total", "AS total, MAX(cents) AS most").
-		Replace(paidScript) + largeView)
+	addsMost := strings.NewReplacer("total BIGINT", "total BIGINT, most INT", "AS total", "AS total, MAX(cents) AS most")
+	file := s.write(addsMost.Replace(paidScript) + largeView)
+	plan := exec.Command(buildWeir(t), "plan", file, "--against", "checkpoint", "--brokers", s.kafka.Brokers()[0])
+	plan.Env = append(os.Environ(), "WEIR__CHECKPOINT__STORE=file://"+s.store())
+	consent := offeredConsent(t, plan)
 	for _, in := range s.instances {
+		in.SetFlags(consent)
 		programs.Restart(t, in)
 	}
 	s.feed(5, 6)

@@ -33,8 +33,10 @@ func TestUpgradeAndRollback(t *testing.T) {
 	b.change(file, "  per_user:", "  users:\n    previously: per_user", "from: per_user", "from: users",
 		"last: last(id)", "last: last(id), slowest: max(latency_ms)")
 
-	upgrading := b.procedure("upgrade", file, listen)
+	consent := offeredConsent(t, exec.Command(b.program, "plan", file, listen, "--against", "checkpoint"))
+	upgrading := b.procedure("upgrade", file, listen, consent)
 	for i, m := range b.members {
+		m.SetFlags(consent)
 		upgrading.waits()
 		b.must(m.Stop(recovery))
 		b.must(m.Start())
@@ -50,6 +52,9 @@ func TestUpgradeAndRollback(t *testing.T) {
 	}
 
 	b.writePipeline()
+	for _, m := range b.members {
+		m.SetFlags()
+	}
 	var preview, back upgrade.Rollback
 	b.must(json.Unmarshal(b.stdout("rollback", file, listen, "--also=all", "--dry-run", "--output=json"), &preview))
 	if preview.CanContinue || *preview.Savepoint != *up.Savepoint {
