@@ -5,10 +5,13 @@ package edittest
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/weirstream/weir/app/cli"
@@ -33,8 +36,8 @@ const controlEvery = 4
 // Edit has the text of a script or pipeline file before and after a change.
 type Edit struct{ Before, Now string }
 
-// Compare fails the test for each edit that only the release accepts. The texts are those of files
-// with the given extension.
+// Compare fails the test for each edit that only the release accepts, except for added aggregates.
+// The texts are those of files with the given extension.
 //
 // A release that rejects every file would prove nothing. So the working tree must accept a third of
 // the edits, and the release a third of a sample of those.
@@ -57,7 +60,7 @@ func Compare(t *testing.T, extension string, edits []Edit) {
 		var plan bytes.Buffer
 		status := cli.Run(t.Context(), cli.Program{}, args, &plan, &plan)
 		if status == refused {
-			if accepts(t, binary, args) {
+			if !onlyAddsAggregates(t, args) && accepts(t, binary, args) {
 				t.Errorf("only %s accepts edit %d, from\n%s\nto\n%s\n%s", release, i, edit.Before, edit.Now, &plan)
 			}
 			continue
@@ -79,6 +82,33 @@ func Compare(t *testing.T, extension string, edits []Edit) {
 	if 3*kept < len(edits) || 3*keptByBoth < controls {
 		t.Error("too few edits are accepted by both versions")
 	}
+}
+
+// onlyAddsAggregates reports whether the working tree refuses an edit only because an added aggregate
+// would lack the earlier records. That needs a consent, which the release has not asked for.
+func onlyAddsAggregates(t *testing.T, args []string) bool {
+	t.Helper()
+	var out bytes.Buffer
+	cli.Run(t.Context(), cli.Program{}, append(slices.Clip(args), "--output=json"), &out, io.Discard)
+	var plan struct {
+		Changes []struct {
+			LosesState bool `json:"loses_state"`
+			ReadsNulls bool `json:"reads_nulls"`
+			Partial    bool `json:"partial"`
+		} `json:"changes"`
+	}
+	if json.Unmarshal(out.Bytes(), &plan) != nil {
+		return false // some refusals have no plan
+	}
+
+	adds := false
+	for _, c := range plan.Changes {
+		if c.LosesState || c.ReadsNulls && !c.Partial {
+			return false
+		}
+		adds = adds || c.Partial
+	}
+	return adds
 }
 
 func write(t *testing.T, path, text string) string {
