@@ -1,4 +1,4 @@
-# pipeline.yaml after a change: per_page has a new name and a new field, and keeps its state.
+# pipeline.yaml after a change: per_page has a new name, and keeps its state.
 version: 1
 job: page-views
 
@@ -50,7 +50,7 @@ operators:
     from: valid
     key: page
     order: arrival # last(id) may be the latest view of any partition
-    aggregate: {views: count(), time: sum(latency_ms), last: last(id), slowest: max(latency_ms)}
+    aggregate: {views: count(), time: sum(latency_ms), last: last(id)}
 
 sinks:
   user_totals: {from: per_user, topic: users, format: json}

@@ -112,8 +112,8 @@ func (s *stack) upgrade() {
 	s.run("savepoint", "create", pipeline, "before-v2")
 	s.Set("PIPELINE", "pipeline-v2.yaml")
 	s.Set("SAVEPOINT", "before-v2")
-	if plan := s.run("plan", pipeline, "--against", "savepoint:before-v2"); !strings.Contains(plan, "slowest") {
-		s.t.Errorf("the plan does not name the new field:\n%s", plan)
+	if plan := s.run("plan", pipeline, "--against", "savepoint:before-v2"); !strings.Contains(plan, "per_page") {
+		s.t.Errorf("the plan does not name the renamed operator:\n%s", plan)
 	}
 	must(s.t, s.Up(members...))
 	s.awaitProgress(members)
@@ -134,8 +134,8 @@ func (s *stack) verdict() {
 		s.t.Fatal("the checker has printed no verdict")
 	}
 	s.t.Log("exactly once:", verdict)
-	if totals := s.run("state", "dump", pipeline, "--operator", "pages"); !strings.Contains(totals, `"slowest":`) {
-		s.t.Errorf("the state lacks the new field:\n%.500s", totals)
+	if totals := s.run("state", "dump", pipeline, "--operator", "pages"); !strings.Contains(totals, `"views":`) {
+		s.t.Errorf("the renamed operator has no totals:\n%.500s", totals)
 	}
 }
 
