@@ -16,6 +16,7 @@ import (
 
 	"github.com/weirstream/weir/app/cli"
 	"github.com/weirstream/weir/tests/history"
+	"github.com/weirstream/weir/topology"
 )
 
 // release is the commit of the released binary with which the working tree is compared.
@@ -91,11 +92,7 @@ func onlyAddsAggregates(t *testing.T, args []string) bool {
 	var out bytes.Buffer
 	cli.Run(t.Context(), cli.Program{}, append(slices.Clip(args), "--output=json"), &out, io.Discard)
 	var plan struct {
-		Changes []struct {
-			LosesState bool `json:"loses_state"`
-			ReadsNulls bool `json:"reads_nulls"`
-			Partial    bool `json:"partial"`
-		} `json:"changes"`
+		Changes []topology.Change `json:"changes"`
 	}
 	if json.Unmarshal(out.Bytes(), &plan) != nil {
 		return false // some refusals have no plan
@@ -103,7 +100,7 @@ func onlyAddsAggregates(t *testing.T, args []string) bool {
 
 	adds := false
 	for _, c := range plan.Changes {
-		if c.LosesState || c.ReadsNulls && !c.Partial {
+		if c.Loses || c.Rekeys || c.Nulls && !c.Partial {
 			return false
 		}
 		adds = adds || c.Partial
