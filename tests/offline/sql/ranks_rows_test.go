@@ -75,8 +75,8 @@ func TestARandomTopNWritesOnlyTheRowsThatChange(t *testing.T) {
 		job, err := offline.Start(o)
 		must(t, err)
 
-		// isMerged tells for each result whether rows were held before it. It may then stand for several
-		// causes that undo each other.
+		// isMerged tells for each result whether rows were held before it. A row that has entered and
+		// left its list meanwhile then has only its tombstone.
 		var isMerged []bool
 		for i := range rankingsStored {
 			wasHeld := job.HasInFlight()
@@ -92,7 +92,8 @@ func TestARandomTopNWritesOnlyTheRowsThatChange(t *testing.T) {
 		last := map[string]record.Record{}
 		for i, r := range job.Output("best") {
 			was := last[string(r.Key)]
-			if was.Timestamp == r.Timestamp || bytes.Equal(was.Value, r.Value) && !isMerged[i] {
+			cameAndLeft := isMerged[i] && r.Value == nil
+			if was.Timestamp == r.Timestamp || bytes.Equal(was.Value, r.Value) && !cameAndLeft {
 				t.Fatalf("seed %d: the row %s got %q, and then %q\n%s", seed, r.Key, was.Value, r.Value, script)
 			}
 			last[string(r.Key)] = r

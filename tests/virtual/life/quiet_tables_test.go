@@ -294,7 +294,7 @@ func (m *market) check() {
 		isBehind := slices.ContainsFunc(q.inputs, func(table string) bool {
 			// After a pause, the job may read the other table only once a partition of that is idle.
 			read, _ := slices.BinarySearch(m.producers[table].sentAt, now-verdictDelay)
-			return read > len(m.producers[slowest].sentAt)+3
+			return progress(table, slowest) > verdictDelay && read > len(m.producers[slowest].sentAt)
 		})
 		if q.waits && missing < len(m.producers[sales].sentAt) && isQuiet && isBehind {
 			m.expectWait(name, slowest)

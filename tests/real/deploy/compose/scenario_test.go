@@ -112,7 +112,8 @@ func (s *stack) upgrade() {
 	s.run("savepoint", "create", pipeline, "before-v2")
 	s.Set("PIPELINE", "pipeline-v2.yaml")
 	s.Set("SAVEPOINT", "before-v2")
-	if plan := s.run("plan", pipeline, "--against", "savepoint:before-v2"); !strings.Contains(plan, "per_page") {
+	plan := s.run("plan", pipeline, "--against", "savepoint:before-v2")
+	if !strings.Contains(plan, "it was renamed from per_page") {
 		s.t.Errorf("the plan does not name the renamed operator:\n%s", plan)
 	}
 	must(s.t, s.Up(members...))
