@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"math/rand/v2"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -34,7 +35,7 @@ func (d drawer) value(depth int) string {
 	case depth > 0 && kind == 2:
 		return "[" + d.some(2, func() string { return d.value(depth - 1) }) + " ]"
 	}
-	return d.one("null", "true", "1", "-0", "1.0", "1.5", "1e2", "1E-2", "''", "'a'", `'\u0061'`, `'\ud800'`,
+	return d.one("null", "true", "false", "1", "-0", "1.0", "1.5", "1e2", "1E-2", "''", "'a'", `'\u0061'`, `'\ud800'`,
 		"'2027-01-09'")
 }
 
@@ -113,6 +114,17 @@ func TestAnOutlineAllowsOnlyWhatTheLibraryAllows(t *testing.T) {
 	}
 	if refused == 0 || allowed < valid*9/10 {
 		t.Errorf("outlines allow %d of %d valid values; %d values are invalid", allowed, valid, refused)
+	}
+}
+
+func TestTreesEqualThoseOfTheLibrary(t *testing.T) {
+	d := drawer{rand.New(rand.NewPCG(1, 0))}
+	for range 300 {
+		value := []byte(source(d.value(1)).Text)
+		got, want := must(treeOf(value)), must(validator.UnmarshalJSON(bytes.NewReader(value)))
+		if !reflect.DeepEqual(got, want) {
+			t.Fatalf("%s becomes %#v, want %#v", value, got, want)
+		}
 	}
 }
 
