@@ -34,10 +34,12 @@ type output struct {
 // suffix follows the name of the job in the name of the table's topic.
 func (o output) suffix() string { return "-" + o.name }
 
-// aside lists the scripts that nobody profiles. They were drawn by the lowest SHA-256 of their names,
-// among those that Weir was not optimized for. Remove a script from the list before you study it.
-var aside = strings.Fields(`best-sellers cdc-debtors click-cleanup daily-funnel notifications reconciliation
-	sensor-jumps unique-clicks unpaid-orders user-sessions billing-index credit-control payment-risk`)
+// aside lists the scripts that nobody profiles. Most were drawn by the lowest SHA-256 of their names,
+// among those that Weir was not optimized for. The four joins of Debezium tables were written to be set
+// aside. Remove a script from the list before you study it.
+var aside = strings.Fields(`best-sellers cdc-category-leaders cdc-debtors cdc-dunning cdc-largest-claims cdc-used-credit
+	click-cleanup daily-funnel notifications reconciliation sensor-jumps unique-clicks unpaid-orders user-sessions
+	billing-index credit-control payment-risk`)
 
 var (
 	comment       = regexp.MustCompile(`(?m)^--.*\n`)
