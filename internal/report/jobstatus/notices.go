@@ -110,11 +110,6 @@ func (s *Status) explainNotice(n Notice, cause notice.Cause, ended bool) string 
 			"those of both (join.type).", subject, records)
 	case notice.UnmatchedKept:
 		return fmt.Sprintf("%s emitted %s without a match, with null for the other side.", subject, records)
-	case notice.StarUnmatched:
-		return fmt.Sprintf("%s stored at least %s of rows that an earlier inner join drops, because of the rule "+
-			"star_join. If so few rows ever match, separate joins cost less. To separate them, stop the job gracefully, "+
-			"and start it with %s. Remove that setting afterwards.", subject, counted(n.Count, "change"),
-			s.worded("optimizer.rules: false", "SET 'weir.optimizer.rules' = 'false'"))
 	case notice.TopCut:
 		return fmt.Sprintf("%s left %s out of its lists, which are limited by top.n.", subject, counted(n.Count, "row"))
 	case notice.MatchCut:

@@ -123,9 +123,6 @@ const (
 	ErrorReplaced
 	// NullDropped counts the rows that an INSERT left out for a null in a NOT NULL column.
 	NullDropped
-	// StarUnmatched counts the changes that a star join has stored for rows that an inner join before
-	// its last join drops. A subtask reports them once, if they are most of its changes.
-	StarUnmatched
 
 	// LeftBeforeMatch and RightBeforeMatch count the records of the sides of a join until the subtask
 	// has its first match. FirstMatch counts the subtasks that have had one.
@@ -155,7 +152,6 @@ var names = [causes]string{
 	DelayedJoined: "delayed_joined", ClockSkew: "clock_skew", HistoryMixed: "history_mixed",
 	UnsettledHeld: "unsettled_held", UnsettledWritten: "unsettled_written",
 	DeletedEarly: "deleted_early", ErrorReplaced: "error_replaced", NullDropped: "null_dropped",
-	StarUnmatched: "star_unmatched",
 }
 
 // String returns the published name.

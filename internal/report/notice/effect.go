@@ -21,7 +21,7 @@ const (
 
 var effects = [causes]Effect{
 	Unmatched: Intended, UnmatchedKept: Intended, TopCut: Intended, FailedInCopy: Intended,
-	NullDropped: Intended, StarUnmatched: Intended,
+	NullDropped: Intended,
 
 	// A compacted topic has tombstones whose rows are gone.
 	DeleteUnknown: Intended,

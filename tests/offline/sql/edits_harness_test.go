@@ -63,9 +63,11 @@ func newBank(t *testing.T, seed uint64) *bankJob {
 	return &bankJob{t: t, random: rand.New(rand.NewPCG(seed, 0)), startTime: time.Unix(0, 0).Add(24 * time.Hour)}
 }
 
-func (b *bankJob) start(script string) {
+func (b *bankJob) start(script string) { b.startWith(b.options(script)) }
+
+func (b *bankJob) startWith(o offline.Options) {
 	var err error
-	b.Job, err = offline.Start(b.options(script))
+	b.Job, err = offline.Start(o)
 	must(b.t, err)
 	b.t.Cleanup(b.Close)
 }

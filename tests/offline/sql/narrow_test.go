@@ -103,7 +103,9 @@ func TestAJoinInAViewStoresOnlyWhatItsReaderNeeds(t *testing.T) {
 			}
 		}
 		job.expectRowsOf(rulesOff + bankScript(wideView))
-		return labels, len(job.State()["wide-join-o.rows"])
+		// A star has an entry in its table of results for each row that reaches the join. Separate
+		// joins have that entry in their stage Merge.
+		return labels, max(len(job.State()["wide-join-o.rows"]), len(job.State()["wide-join-o.merge"]))
 	}
 
 	labels, results := stored("")

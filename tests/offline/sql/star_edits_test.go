@@ -84,7 +84,7 @@ func TestADroppedFactReturnsAfterAnEdit(t *testing.T) {
 func computesFirstJoin(t *testing.T, before, after, step string) bool {
 	t.Helper()
 	job := newBank(t, 0)
-	job.start(before)
+	job.startUncut(before)
 	if !hasStar(job.Job) {
 		t.Fatal("the job has no star")
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// wideTable is a star of three joins. Its view is the result of the first.
+// wideTable has three joins that can form a star. Its view is the result of the first.
 const wideTable = "CREATE VIEW owned AS SELECT a.id, a.owner, a.balance, o.tier FROM accounts a " +
 	"JOIN owners o ON o.id = a.owner; " +
 	"SELECT a.id, a.balance + 10 * a.tier + COALESCE(t.tier, 7) + COALESCE(b.id, 9) FROM owned a " +
@@ -25,7 +25,7 @@ const wideTable = "CREATE VIEW owned AS SELECT a.id, a.owner, a.balance, o.tier 
 // ownedReader reads the results between the joins of wideTable.
 const ownedReader = "INSERT INTO extra SELECT id, owner + tier FROM owned;"
 
-// goodOwners is a dimension with a filter, at which a star ends if its join is an inner one.
+// goodOwners is a dimension with a filter.
 const goodOwners = "(SELECT * FROM owners WHERE tier > 1)"
 
 func hasStar(job *offline.Job) bool {
@@ -42,38 +42,104 @@ func joinsOfStars(job *offline.Job) (joins int) {
 	return joins
 }
 
+// sizesOfStars returns the number of joins of each star, as in "1 2".
+func sizesOfStars(job *offline.Job) string {
+	var sizes []int
+	joins := 0
+	for _, st := range job.Plan().Steps {
+		if strings.HasSuffix(st.Name, ".ask") {
+			joins++
+		} else if strings.HasSuffix(st.Name, ".fact") {
+			sizes, joins = append(sizes, joins), 0
+		}
+	}
+	return strings.Trim(fmt.Sprint(sizes), "[]")
+}
+
+// startUncut starts a job whose stars do not end at inner joins, as a stored star need not.
+func (b *bankJob) startUncut(script string) {
+	o := b.options(script)
+	for _, whole := range o.Graph.Shortcuts {
+		if whole.Star == nil || whole.IsPart {
+			continue
+		}
+		parts, joins := o.Graph.Shortcuts[:0:0], 0
+		for _, s := range o.Graph.Shortcuts {
+			if s.IsPart && !s.Off && whole.Star.Index(s.Operator) >= 0 {
+				parts, joins = append(parts, s), joins+len(s.Star.Joins)
+			}
+		}
+		// Otherwise something else than an inner join rules the whole star out.
+		if joins == len(whole.Star.Joins) {
+			whole.Off = false
+			for _, s := range parts {
+				s.Off = true
+			}
+		}
+	}
+	b.startWith(o)
+}
+
 func TestWhichJoinsFormAStar(t *testing.T) {
 	const sums = "(SELECT payer AS id, MAX(amount) AS tier FROM payments GROUP BY payer)"
+	leftJoins := strings.Replace(wideTable, "JOIN owners o", "LEFT JOIN owners o", 1)
 	for name, c := range map[string]struct {
 		edit  []string
-		joins int
+		sizes string
 	}{
-		"three dimensions":         {nil, 3},
-		"inner joins":              {[]string{"LEFT JOIN", "JOIN"}, 3},
-		"a computed key":           {[]string{"t.id = a.id", "t.id = COALESCE(a.owner, a.id)"}, 3},
-		"a table from a stream":    {[]string{"owners t", sums + " t"}, 3},
-		"a key of a dimension":     {[]string{"b.id = a.owner", "b.id = t.tier"}, 2},
-		"a key that can fail":      {[]string{"b.id = a.owner", "b.id = 6 / a.owner"}, 2},
-		"a further condition":      {[]string{"b.id = a.owner", "b.id = a.owner AND b.id < a.id"}, 2},
-		"a computed column":        {[]string{"a.balance, o.tier", "a.balance, COALESCE(o.tier, 1) AS tier"}, 2},
-		"a column that can fail":   {[]string{"a.balance, o.tier", "a.balance, o.tier + 1 AS tier"}, 0},
-		"another reader":           {[]string{"a.owner; ", "a.owner; " + extraTable + ownedReader}, 2},
-		"a comparison in the join": {[]string{"b.id = a.owner", "b.id = a.owner WHERE b.id < a.id"}, 0},
-		"the last row wins":        {[]string{"SELECT a.id, a.balance +", "SELECT a.owner, a.balance +"}, 0},
-		"no rules":                 {[]string{"CREATE VIEW", rulesOff + "CREATE VIEW"}, 0},
-		"a filtered fact":          {[]string{"accounts a", "(SELECT * FROM accounts WHERE balance > 0) a"}, 3},
-		"a fact that can fail":     {[]string{"accounts a", "(SELECT * FROM accounts WHERE 6 / balance > 0) a"}, 2},
-		"a filtered dimension":     {[]string{"JOIN owners o", "JOIN " + goodOwners + " o"}, 2},
-		"a filtered second one":    {[]string{"LEFT JOIN owners t", "JOIN " + goodOwners + " t"}, 2},
-		"a filtered outer join":    {[]string{"owners t", goodOwners + " t"}, 3},
-		"a filtered last one":      {[]string{"LEFT JOIN blocked", "JOIN " + goodOwners}, 3},
-		"a row that can fail":      {[]string{"owners t", "(SELECT id, 6 / tier AS tier FROM owners) t"}, 3},
+		"three dimensions":         {nil, "3"},
+		"an inner join first":      {[]string{"LEFT JOIN owners o", "JOIN owners o"}, "1 2"},
+		"an inner join second":     {[]string{"LEFT JOIN owners t", "JOIN owners t"}, "2 1"},
+		"an inner join last":       {[]string{"LEFT JOIN blocked", "JOIN blocked"}, "3"},
+		"inner joins":              {[]string{"LEFT JOIN", "JOIN"}, "1 1 1"},
+		"a computed key":           {[]string{"t.id = a.id", "t.id = COALESCE(a.owner, a.id)"}, "3"},
+		"a table from a stream":    {[]string{"owners t", sums + " t"}, "3"},
+		"a key of a dimension":     {[]string{"b.id = a.owner", "b.id = t.tier"}, "2 1"},
+		"a key that can fail":      {[]string{"b.id = a.owner", "b.id = 6 / a.owner"}, "2"},
+		"a further condition":      {[]string{"b.id = a.owner", "b.id = a.owner AND b.id < a.id"}, "2"},
+		"a computed column":        {[]string{"a.balance, o.tier", "a.balance, COALESCE(o.tier, 1) AS tier"}, "1 2"},
+		"a column that can fail":   {[]string{"a.balance, o.tier", "a.balance, o.tier + 1 AS tier"}, "1 1"},
+		"another reader":           {[]string{"a.owner; ", "a.owner; " + extraTable + ownedReader}, "1 2"},
+		"a comparison in the join": {[]string{"b.id = a.owner", "b.id = a.owner WHERE b.id < a.id"}, ""},
+		"the last row wins":        {[]string{"SELECT a.id, a.balance +", "SELECT a.owner, a.balance +"}, ""},
+		"no rules":                 {[]string{"CREATE VIEW", rulesOff + "CREATE VIEW"}, ""},
+		"a filtered fact":          {[]string{"accounts a", "(SELECT * FROM accounts WHERE balance > 0) a"}, "3"},
+		"a fact that can fail":     {[]string{"accounts a", "(SELECT * FROM accounts WHERE 6 / balance > 0) a"}, "2"},
+		"a filtered outer join":    {[]string{"owners t", goodOwners + " t"}, "3"},
+		"a row that can fail":      {[]string{"owners t", "(SELECT id, 6 / tier AS tier FROM owners) t"}, "3"},
 	} {
 		job := newBank(t, 0)
-		job.start(bankScript(strings.NewReplacer(c.edit...).Replace(wideTable)))
-		if got := joinsOfStars(job.Job); got != c.joins {
-			t.Errorf("%s: %d joins are in a star, want %d", name, got, c.joins)
+		job.start(bankScript(strings.NewReplacer(c.edit...).Replace(leftJoins)))
+		if got := sizesOfStars(job.Job); got != c.sizes {
+			t.Errorf("%s: the stars have [%s] joins, want [%s]", name, got, c.sizes)
 		}
+	}
+}
+
+// One row in a hundred has a match in x. A change of y must not reach the others.
+func TestFactsThatAnInnerJoinDropsDoNotFollowLaterDimensions(t *testing.T) {
+	const facts, keys = 400, 100
+	script := strings.Replace(versionsScript, "LEFT JOIN x", "JOIN x", 1)
+	f := startFeedOf(t, script, nil, offline.Options{})
+	send := func(topic, id, members string) (taken int64) {
+		key, value := fmt.Appendf(nil, `{"id":%s}`, id), fmt.Appendf(nil, `{"id":%s,%s}`, id, members)
+		_, err := f.Append(topic, record.Record{Key: key, Value: value})
+		must(t, err)
+		must(t, f.Settle(t.Context()))
+		for i := range f.Stats(0).Steps {
+			taken += f.Stats(0).Steps[i].RecordsIn.Load()
+		}
+		return taken
+	}
+
+	before := send("x", "0", `"n":1`)
+	for id := range facts {
+		before = send("f", fmt.Sprint(id), fmt.Sprintf(`"x":%d,"y":"a","n":1`, id%keys))
+	}
+	taken := send("y", `"a"`, `"n":2`) - before
+	must(t, f.Commit(t.Context()))
+	if rows := len(compactedTopic(f.Job, "o")); rows != facts/keys || taken > facts/4 || !hasStar(f.Job) {
+		t.Errorf("the steps take %d records for %d rows; the job has %q", taken, rows, f.Shortcuts())
 	}
 }
 
@@ -119,9 +185,13 @@ var withBadRows = strings.NewReplacer(
 	"'blocked'", "'blocked', 'weir.on_error' = 'drop'",
 )
 
-func startStarJobs(t *testing.T, seed uint64, script string) starJobs {
+func startStarJobs(t *testing.T, seed uint64, script string, uncut bool) starJobs {
 	jobs := starJobs{newBank(t, seed), newBank(t, seed)}
-	jobs.star.start(script)
+	if uncut {
+		jobs.star.startUncut(script)
+	} else {
+		jobs.star.start(script)
+	}
 	jobs.chain.start(rulesOff + script)
 	return jobs
 }
@@ -213,7 +283,7 @@ func TestRandomStarsKeepTheRowsOfTheirChainsThroughEdits(t *testing.T) {
 				}
 				return source.withConnectors(withClocks.Replace(text))
 			}
-			jobs := startStarJobs(t, seed, script(clauses))
+			jobs := startStarJobs(t, seed, script(clauses), seed%5 < 2)
 			jobs.star.captures, jobs.star.sendsBadRows = source.captures, source.sendsBadRows
 			jobs.feed(20)
 
@@ -278,7 +348,7 @@ func TestWhatAnEditDoesToAStar(t *testing.T) {
 	t.Parallel()
 	for name, c := range starEdits {
 		t.Run(name, func(t *testing.T) {
-			jobs := startStarJobs(t, 3, wideScript())
+			jobs := startStarJobs(t, 3, wideScript(), true)
 			jobs.feed(30)
 			jobs.commit()
 			if !jobs.edit(wideScript(c.edit...)) {
@@ -305,7 +375,11 @@ func TestAStarWithRecordsInFlightTakesEachEdit(t *testing.T) {
 				job := newBank(t, seed)
 				o := job.options(wideScript())
 				o.Unaligned = true
-				job.start(wideScript())
+				if seed == 0 {
+					job.start(wideScript())
+				} else {
+					job.startUncut(wideScript())
+				}
 				must(t, job.Restart(o))
 				job.feed(30)
 				must(t, job.Step(t.Context(), 10+10*int(seed)))
@@ -336,7 +410,7 @@ func TestAnUnfoldedStarHasTheEntriesOfItsChain(t *testing.T) {
 		if seed%2 == 0 {
 			nulls = append(nulls, "JOIN owners o", "LEFT JOIN owners o")
 		}
-		jobs := startStarJobs(t, seed, wideScript(nulls...))
+		jobs := startStarJobs(t, seed, wideScript(nulls...), true)
 		jobs.feed(40)
 		jobs.commit()
 		written := len(jobs.star.Output("res"))
@@ -479,7 +553,7 @@ func TestAStoredStarContinues(t *testing.T) {
 	continueStoredStar(t, versionsScript, "testdata/star-1.json")
 }
 
-// A new job would end its star at the inner join. The file is from before that rule.
+// A new job would end its star at the inner join.
 func TestAStoredStarWithAFilteredDimensionContinues(t *testing.T) {
 	script := strings.NewReplacer(
 		"LEFT JOIN x ON", "JOIN (SELECT * FROM x WHERE id > 0) x ON",
@@ -528,6 +602,27 @@ func continueStoredStar(t *testing.T, script, file string) {
 	if !hasStar(f.Job) || hasStar(chain.Job) || !maps.Equal(got, want) {
 		t.Errorf("the job has %q and the rows\n%v, want\n%v", f.Shortcuts(), got, want)
 	}
+}
+
+// The stored star ends at the filtered dimension, and not at the earlier inner join.
+func TestAStoredPartOfAStarContinues(t *testing.T) {
+	script := wideScript("LEFT JOIN owners t", "JOIN "+goodOwners+" t")
+	jobs := starJobs{newBank(t, 1), newBank(t, 1)}
+	jobs.chain.start(rulesOff + script)
+	o := jobs.star.options(script)
+	for _, s := range o.Graph.Shortcuts {
+		s.Off = s.ID() != "owned-join-o to res-join-t star"
+	}
+	jobs.star.startWith(o)
+	jobs.feed(30)
+	jobs.commit()
+
+	jobs.edit(script)
+	if got := sizesOfStars(jobs.star.Job); got != "2" {
+		t.Errorf("the stars have [%s] joins", got)
+	}
+	jobs.feed(30)
+	jobs.expectSameRows()
 }
 
 func TestEveryCommittedRecordOfAStarWasTrue(t *testing.T) {

@@ -80,7 +80,6 @@ var noticePages = map[notice.Cause]string{
 	notice.WrittenInParts:    "postgres.md#whole-checkpoints",
 	notice.ErrorReplaced:     "../sql/errors.md#rows-that-change",
 	notice.NullDropped:       "sql.md#settings",
-	notice.StarUnmatched:     "optimizer.md#wide-tables",
 	notice.LeftBeforeMatch:   "joins.md#keys",
 }
 

@@ -62,8 +62,8 @@ var ruleEffects = map[string]string{
 		"an equality",
 	"share_equal": "Runs a window, a deduplication or a join of streams once, if one query has it twice",
 	"skip_sort":   "A step does not sort its input by time if that input is in order already",
-	"star_join": "A table that is joined with several others by their primary keys " +
-		"[stores its rows only once](optimizer.md#wide-tables)",
+	"star_join": "A table that is joined with others by their primary keys " +
+		"[stores its rows only with the results](optimizer.md#wide-tables)",
 }
 
 func TestRuleReference(t *testing.T) {

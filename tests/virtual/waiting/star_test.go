@@ -65,6 +65,16 @@ func (j *job) editTables(statements string) {
 // withN gives all rows the same column n.
 func withN(n int) func(int) string { return func(int) string { return fmt.Sprint(`"n":`, n) } }
 
+// startUncut starts a job whose star does not end at its inner join, as a stored star need not.
+func (j *job) startUncut() {
+	for _, s := range j.settings.Graph.Shortcuts {
+		if s.Star != nil {
+			s.Off = s.IsPart
+		}
+	}
+	j.start()
+}
+
 // storesFirstResults reports whether the joins run as a chain.
 func (j *job) storesFirstResults() bool {
 	return slices.ContainsFunc(j.running.Status().States, func(s jobstatus.OperatorState) bool {
@@ -81,7 +91,7 @@ func TestARestoreUnfoldsAStarFromItsFiles(t *testing.T) {
 		j.upsert("makers", 7, withN(10))
 		j.upsert("items", items, func(id int) string { return fmt.Sprintf(`"shop":%d,"maker":%d`, id%2, id%7) })
 		j.editTables(starJoins)
-		j.start()
+		j.startUncut()
 		j.awaitRows("wide", items, 11)
 		if j.storesFirstResults() {
 			t.Fatal("the joins form no star")
@@ -117,7 +127,7 @@ func TestAnEditEndsAStarThatDropsMostRows(t *testing.T) {
 				j.upsert("makers", 7, withN(10))
 				j.upsert("items", items, func(id int) string { return fmt.Sprintf(`"shop":%d,"maker":%d`, id/120, id%7) })
 				j.editTables(starJoins)
-				j.start()
+				j.startUncut()
 				j.awaitRows("wide", 120*shops, 11)
 				j.stop()
 
@@ -142,59 +152,4 @@ func TestAnEditEndsAStarThatDropsMostRows(t *testing.T) {
 			})
 		})
 	}
-}
-
-func starNotice(s jobstatus.Status) (n jobstatus.Notice) {
-	all := s.ExplainedNotices(false)
-	if i := slices.IndexFunc(all, func(n jobstatus.Notice) bool { return n.Cause == "star_unmatched" }); i >= 0 {
-		return all[i]
-	}
-	return n
-}
-
-// The shops come slowly at first, like a large dimension in a backlog. In the end, one in ten exists.
-func TestAStarThatDropsMostRowsGivesAdviceThatWorks(t *testing.T) {
-	virtual.Test(t, func(t *testing.T) {
-		const items, perShop, shops = 6000, 10, 60
-		const advice = "SET 'weir.optimizer.rules' = 'false'"
-		j := newStarJob(t)
-		j.upsert("makers", 7, withN(10))
-		j.upsert("items", items, func(id int) string { return fmt.Sprintf(`"shop":%d,"maker":%d`, id/perShop, id%7) })
-		j.editTables(starJoins)
-		j.start()
-		for loaded := 1; loaded <= shops; loaded++ {
-			j.upsert("shops", loaded, withN(1))
-			j.awaitRows("wide", perShop*loaded, 11)
-		}
-		if n := starNotice(j.running.Status()); n.Count > 0 {
-			t.Errorf("while the shops load, the job says: %s", n.Text)
-		}
-
-		isReported := func(s jobstatus.Status) bool { return starNotice(s).Count >= items-perShop*shops }
-		j.await("the notice", isReported)
-		if n := starNotice(j.running.Status()); n.Warning || !strings.Contains(n.Text, advice) {
-			t.Errorf("the notice is %+v", n)
-		}
-		j.stop()
-
-		j.start()
-		moved := func(id int) string { return fmt.Sprintf(`"shop":%d,"maker":%d`, id/perShop, (id+1)%7) }
-		j.upsert("items", items, moved)
-		j.await("the notice after a restart", func(s jobstatus.Status) bool {
-			j.upsert("items", 1, moved) // a job without traffic has no barriers
-			return isReported(s)
-		})
-		j.stop()
-
-		for i, setting := range []string{advice + ";", ""} {
-			j.editTables(setting + starJoins)
-			j.start()
-			j.upsert("makers", 7, withN(20+i))
-			j.awaitRows("wide", perShop*shops, 21+i)
-			if !j.storesFirstResults() {
-				t.Errorf("with %q, the joins are a star", setting)
-			}
-			j.stop()
-		}
-	})
 }

@@ -41,11 +41,9 @@ import (
 //	shops.rows <- shops
 //	cities.rows <- cities
 //	report-join-c-early <- shops.rows, cities.rows
-//	report-join-c-early.merge <- report-join-c-early
-//	report-join-c-early.rows <- report-join-c-early.merge
+//	report-join-c-early.rows <- report-join-c-early, shops.rows
 //	report-join-c <- shops.rows, report-join-c-early.rows
-//	report-join-c.merge <- report-join-c
-//	report-join-c.rows <- report-join-c.merge
+//	report-join-c.rows <- report-join-c, shops.rows
 //	report-group <- report-join-c.rows
 //	report-group.rows <- report-group
 

@@ -38,11 +38,9 @@ import (
 //	shops.rows <- shops
 //	cities.rows <- cities
 //	report-join-c <- shops.rows, cities.rows
-//	report-join-c.merge <- report-join-c
-//	report-join-c.rows <- report-join-c.merge
+//	report-join-c.rows <- report-join-c, shops.rows
 //	report-join-b <- report-join-c.rows, shops.rows
-//	report-join-b.merge <- report-join-b
-//	report-join-b.rows <- report-join-b.merge
+//	report-join-b.rows <- report-join-b, report-join-c.rows
 
 // offerReordered compiles each alternative join order, and adds its graph to Graph.Reordered. It
 // leaves an order out if that does not compile.

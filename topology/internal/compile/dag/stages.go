@@ -111,7 +111,7 @@ func (s *StageNode) Operator(ctx OperatorContext) (verb.Operator, error) {
 	// Rows. The stage then also assembles each result from the rows that those joins have found; see
 	// package runtime/star.
 	if l := ctx.setup.Star; l != nil {
-		home := star.NewHome(l, ctx.Sources, ctx.Notices)
+		home := star.NewHome(l, ctx.Sources)
 		stage.Assemble(o, home)
 		if ctx.Throttle != nil {
 			ctx.Throttle(home.IsFull)

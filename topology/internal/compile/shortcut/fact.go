@@ -40,8 +40,7 @@ import (
 //	shops.rows <- shops
 //	report-join-b <- shops.rows
 //	    skips the left rows that fail (seats > 100)
-//	report-join-b.merge <- report-join-b
-//	report-join-b.rows <- report-join-b.merge
+//	report-join-b.rows <- report-join-b, shops.rows
 //	report-group <- report-join-b.rows
 //	report-group.rows <- report-group
 func filterFact(g *graph, o *dag.OperatorNode) (offers []offer) {

@@ -38,8 +38,7 @@ import (
 //	shops.rows <- shops
 //	cities.rows <- cities
 //	report-join-c <- shops.rows, cities.rows
-//	report-join-c.merge <- report-join-c
-//	report-join-c.rows <- report-join-c.merge
+//	report-join-c.rows <- report-join-c, shops.rows
 func ownKey(g *graph, o *dag.OperatorNode) []offer {
 	traits, reader := &o.Compiled.Traits, g.onlyReader(o)
 	// OnlyRekeys marks a top that passes each row unchanged, unless another row has the same key.

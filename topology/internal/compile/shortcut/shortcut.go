@@ -147,6 +147,8 @@ func describe(s *dag.Shortcut) string {
 	switch {
 	case s.SameAs != "":
 		return "takes the results of " + s.SameAs + ", if both start empty"
+	case s.Star != nil && len(s.Star.Joins) == 1:
+		return "stores each row only with its result, if it starts empty"
 	case s.Star != nil:
 		return "stores each row once for all joins from " + s.Star.Joins[0].Name + " on, if they start empty"
 	case s.RowsOf != "":

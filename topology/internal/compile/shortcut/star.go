@@ -14,16 +14,17 @@ import (
 
 // starJoin runs a chain of foreign-key joins as a star; see package star. Take orders that are
 // joined with their shops and then with their customers. In a chain, each join stores its own copy
-// of every order. A star stores the order once, and asks each join only for the matching row. The
-// rows of the first table are called facts, and the other tables are called dimensions.
+// of every order, and two further entries for its result. A star stores the order once, and asks
+// each join only for the matching row. So even a single join costs less as a star. The rows of the
+// first table are called facts, and the other tables are called dimensions.
 //
 // The chain begins with o. All its join keys must come from the facts, and columns may only be
 // copied between its joins. No expression in a star can therefore fail.
 //
-// Every fact asks all joins of a star at once, so a fact that one join drops still costs as much as
-// any other. A star therefore ends at an inner join whose dimension is filtered, as by WHERE country =
-// 'NO'. The joins after it get only the facts that are left, and may form another star. If the data
-// makes a join drop most facts, a restore can end the star; see star.Census.
+// Every fact asks all joins of a star at once, and then follows each change of their dimensions. An
+// inner join may drop nearly all facts, as one with a short watch list does, and only the data can
+// tell that. A star therefore ends at an inner join. The joins after it get only the facts that are
+// left, and form another star.
 //
 // If an edit breaks these conditions, the restore converts the state of the star into that of a
 // chain, so no backfill is needed.
@@ -31,7 +32,7 @@ import (
 // Example of star_join:
 //
 //	INSERT INTO report SELECT a.id, b.seats + c.seats FROM shops a
-//	JOIN shops b ON a.code = b.id LEFT JOIN shops c ON a.seats = c.id;
+//	LEFT JOIN shops b ON a.code = b.id JOIN shops c ON a.seats = c.id;
 //
 // Before:
 //
@@ -49,7 +50,7 @@ import (
 //	report-join-b <- shops.rows
 //	report-join-c <- shops.rows
 //	report-join-c.rows <- report-join-b, report-join-c, shops.rows
-func starJoin(g *graph, o *dag.OperatorNode) (offers []offer) {
+func starJoin(g *graph, o *dag.OperatorNode) []offer {
 	// A join that an earlier offer has put into a star does not begin another one.
 	if g.Shortcuts.StarOf(o.Name) != nil {
 		return nil
@@ -59,21 +60,39 @@ func starJoin(g *graph, o *dag.OperatorNode) (offers []offer) {
 		return nil
 	}
 
-	joins, first := whole.Star.Joins, 0
-	for i, j := range joins {
-		isCut := i < len(joins)-1 && j.Inner && g.selectsRows(g.Operator(j.Name))
-		// The parts end at each cut, and at the last join if there was a cut.
-		if !isCut && (i < len(joins)-1 || first == 0) {
-			continue
-		}
-		if part := g.starFrom(g.Operator(joins[first].Name), i+1-first); part != nil {
-			part.IsPart = true
-			offers = append(offers, offer{Shortcut: *part})
-		}
-		// The whole star is still offered, for a job that has stored it.
-		whole.Off, first = true, i+1
+	parts := g.partsOfStar(whole.Star, func(j star.Join) bool { return j.Inner })
+	if parts == nil {
+		return []offer{{Shortcut: *whole}}
 	}
-	return append(offers, offer{Shortcut: *whole})
+
+	// A job may have stored a longer star: the whole chain, or a part that ends at an inner join with
+	// a filtered dimension.
+	isFiltered := func(j star.Join) bool { return j.Inner && g.selectsRows(g.Operator(j.Name)) }
+	longer := append(g.partsOfStar(whole.Star, isFiltered), offer{Shortcut: *whole})
+	for i := range longer {
+		longer[i].Off = true
+	}
+	return append(parts, longer...)
+}
+
+// partsOfStar cuts a star after each join for which ends is true. It returns nil if that leaves the
+// star whole.
+func (g *graph) partsOfStar(whole *star.Layout, ends func(star.Join) bool) (parts []offer) {
+	for rest := whole.Joins; len(rest) > 0; {
+		n := len(rest)
+		if end := slices.IndexFunc(rest, ends); end >= 0 {
+			n = end + 1
+		}
+		if n == len(whole.Joins) {
+			return nil
+		}
+		if part := g.starFrom(g.Operator(rest[0].Name), n); part != nil {
+			part.IsPart = true
+			parts = append(parts, offer{Shortcut: *part})
+		}
+		rest = rest[n:]
+	}
+	return parts
 }
 
 // starFrom returns the longest star that begins with o and has at most the given number of joins, or
@@ -98,10 +117,10 @@ func (g *graph) starFrom(o *dag.OperatorNode, most int) *dag.Shortcut {
 		o, between, left = g.nextOfChain(o, j.Results)
 	}
 
-	// A single join is no star. s.Operator is the last join, whose table has the results. If the
-	// order of keys matters downstream, a star would give wrong results. It is then not even offered
-	// as Off, because a job that already has the star would keep it.
-	if len(s.Star.Joins) < 2 || g.ordersKeys(g.Operator(s.Operator)) {
+	// s.Operator is the last join, whose table has the results. If the order of keys matters
+	// downstream, a star would give wrong results. It is then not even offered as Off, because a job
+	// that already has the star would keep it.
+	if s.Star.Joins == nil || g.ordersKeys(g.Operator(s.Operator)) {
 		return nil
 	}
 	// Another rule may let one of the joins test a comparison from WHERE (Pairing). That join needs

@@ -43,8 +43,7 @@ import (
 //	placed-join-c <- shops.rows, cities.rows
 //	    stores only seats of input 1
 //	    stores only country of input 2
-//	placed-join-c.merge <- placed-join-c
-//	placed-join-c.rows <- placed-join-c.merge
+//	placed-join-c.rows <- placed-join-c, shops.rows
 //	report-group <- placed-join-c.rows
 //	report-group.rows <- report-group
 func narrowJoin(g *graph, o *dag.OperatorNode) []offer {

@@ -27,8 +27,6 @@ type Assembler interface {
 	Next(b *record.Batch, r *record.Record) (row []byte, ok bool, err error)
 	// Parts returns what to store beside the last row. It must not be empty if the key has a row.
 	Parts() []byte
-	// Barrier is called once at each barrier.
-	Barrier()
 	// An assembler may keep some data of a key only in memory, and leave it out of Parts. Unstored
 	// returns those keys. At a barrier, AllParts is called for each, and returns its complete parts
 	// for the checkpoint.
@@ -90,7 +88,6 @@ func (o *rowsOperator) Barrier(id record.CheckpointID, b *record.Batch) (more bo
 	if more || err != nil || o.handler.assembler == nil {
 		return more, err
 	}
-	o.handler.assembler.Barrier()
 	return false, o.handler.storeParts()
 }
 

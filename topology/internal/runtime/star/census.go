@@ -5,13 +5,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// This file recognizes a star that wastes work. In orders JOIN customers JOIN products, each order
-// is a fact, and home is the step that combines it with its matches and stores the result; see
-// doc.go. Suppose that most orders have no customer. In a chain of separate joins, such an order
-// ends at the first inner join. In a star it is looked up in the products too, so home stores it
-// with their columns, and rewrites it whenever one of those changes. Stopping it earlier would need
-// a way back from home to the joins, to ask them once its customer arrives. So a star that drops
-// most facts is turned into a chain instead (unfold.go).
+// This file recognizes a stored star that wastes work. A new star has an inner join only as its last
+// one, but a stored star may have more. In orders JOIN customers JOIN products, suppose that most
+// orders have no customer. In a chain of separate joins, such an order ends at the first inner join. In
+// a star it is looked up in the products too, so home stores it with their columns, and rewrites it
+// whenever one of those changes. A restore turns such a star into a chain (unfold.go).
 
 // The sample has between leastFacts and mostFacts. The entries come in the order of their key
 // groups, which are hashes, so the first ones stand for all.
@@ -21,26 +19,8 @@ const leastFacts, mostFacts = 1000, 20_000
 type Census struct {
 	joins []Join
 	entry entry
-	tally
-}
-
-// tally counts facts. dropped counts those that a chain would not pass to its last join.
-type tally struct{ facts, dropped int }
-
-func (t *tally) add(more tally) {
-	t.facts += more.facts
-	t.dropped += more.dropped
-}
-
-// count counts the fact of e, if it has one. early are all joins but the last.
-func (e *entry) count(early []Join) tally {
-	switch {
-	case e.wide == nil:
-		return tally{}
-	case e.passes(early):
-		return tally{facts: 1}
-	}
-	return tally{facts: 1, dropped: 1}
+	// dropped counts the facts that a chain would not pass to its last join.
+	facts, dropped int
 }
 
 // NewCensus returns an empty Census.
@@ -68,12 +48,17 @@ func (c *Census) Add(stored verb.Entry) (more bool, err error) {
 		return false, err
 	}
 
-	c.add(c.entry.count(c.joins))
+	if c.entry.wide != nil {
+		c.facts++
+		if !c.entry.passes(c.joins) {
+			c.dropped++
+		}
+	}
 	return c.facts < mostFacts, nil
 }
 
 // IsWasteful reports whether three quarters of the facts are dropped before the last join. It is
 // false if all are, because a dimension has then probably not been loaded yet.
-func (t *tally) IsWasteful() bool {
-	return t.facts >= leastFacts && 4*t.dropped >= 3*t.facts && t.dropped < t.facts
+func (c *Census) IsWasteful() bool {
+	return c.facts >= leastFacts && 4*c.dropped >= 3*c.facts && c.dropped < c.facts
 }

@@ -1,5 +1,5 @@
-// Package star runs several foreign-key joins of one table as a unit. As in a star schema, each row
-// of that table is called a fact, and the right tables are its dimensions. A version is one state
+// Package star runs one or more foreign-key joins of one table as a unit. As in a star schema, each
+// row of that table is called a fact, and the right tables are its dimensions. A version is one state
 // of a fact: each insertion, update or deletion makes a new one.
 //
 // As written, orders JOIN customers JOIN products is a chain. Each join stores every order under
@@ -16,6 +16,9 @@
 // table (its stage Rows) is called "home". It combines each order with its answers. It stores the
 // result as usual, and beside it the columns and foreign keys that the joins need and the result
 // lacks; see the type entry.
+//
+// Each order follows all its dimensions, even if an inner join drops it. So a new star ends at its
+// first inner join, and the later joins form another.
 //
 // # Order
 //

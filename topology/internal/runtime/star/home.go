@@ -4,7 +4,6 @@ import (
 	"errors"
 	"iter"
 
-	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
@@ -32,8 +31,7 @@ type Home struct {
 	waiting map[string]*waits
 	spare   []*waits
 	// load is the sum over waiting.
-	load  load
-	watch watch
+	load load
 
 	// key, entry and waits belong to the current record. entry is the stored state of its fact: the
 	// two rows, and for each join a link, which has the foreign key and whether it has a match.
@@ -95,11 +93,9 @@ func (b *builder) build(inputs []input, replaced uint64) (_ []byte, err error) {
 }
 
 // NewHome returns the home of a star for one subtask. sources has the names of the job's sources.
-// notices may be nil.
-func NewHome(l *Layout, sources []string, notices *notice.Counters) *Home {
+func NewHome(l *Layout, sources []string) *Home {
 	h := &Home{joins: l.Joins, sources: sources, inputs: []input{{width: l.factWidth()}}}
 	h.waiting = map[string]*waits{}
-	h.watch = watch{joins: l.early(), notices: notices}
 	h.entry.links = make([]link, len(l.Joins))
 	for i, j := range l.Joins {
 		h.inputs = append(h.inputs, input{width: j.Width})
@@ -190,7 +186,6 @@ func (h *Home) Next(b *record.Batch, r *record.Record) (row []byte, ok bool, err
 	for i := range h.inputs {
 		h.inputs[i].row = nil
 	}
-	h.watch.begin(&h.entry)
 	if h.updates {
 		h.updates = false
 		return h.rebuild(h.use(&h.update))
@@ -293,7 +288,6 @@ func (h *Home) rebuild(replaced uint64) (row []byte, ok bool, err error) {
 	if e.rest, err = h.rest.build(h.inputs, replaced); err != nil {
 		return nil, false, err
 	}
-	h.watch.end(e)
 
 	// An inner join without a match leaves the fact without a result.
 	if !e.passes(h.joins) {
@@ -327,9 +321,6 @@ func (h *Home) Parts() []byte {
 	}
 	return h.parts
 }
-
-// Barrier implements stage.Assembler.
-func (h *Home) Barrier() { h.watch.barrier() }
 
 // Unstored implements stage.Assembler. It lists the facts whose waits are only in memory, so that
 // the stage can call AllParts for each of them before a checkpoint.

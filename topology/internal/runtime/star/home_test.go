@@ -12,7 +12,7 @@ import (
 func newTestHome() *Home {
 	fact := []Column{{}}
 	j := Join{Width: 1, Left: fact, Results: fact, Key: []int{0}}
-	return NewHome(&Layout{Version: Version, Joins: []Join{j, j}}, nil, nil)
+	return NewHome(&Layout{Version: Version, Joins: []Join{j, j}}, nil)
 }
 
 // deliver gives h a record for a fact that has no entry, and counts the rows that it releases.
