@@ -348,10 +348,11 @@ func TestWhatAnEditDoesToAStar(t *testing.T) {
 	t.Parallel()
 	for name, c := range starEdits {
 		t.Run(name, func(t *testing.T) {
-			jobs := startStarJobs(t, 3, wideScript(), true)
+			outer := []string{"JOIN owners o", "LEFT JOIN owners o"}
+			jobs := startStarJobs(t, 3, wideScript(outer...), false)
 			jobs.feed(30)
 			jobs.commit()
-			if !jobs.edit(wideScript(c.edit...)) {
+			if !jobs.edit(wideScript(append(outer, c.edit...)...)) {
 				t.Fatal("the edit is refused")
 			}
 
