@@ -7,7 +7,7 @@
   <version>1</version>
   <packaging>pom</packaging>
   <properties>
-    <kafka.version>4.3.1</kafka.version>
+    <kafka.version>4.4.0</kafka.version>
     <log4j.version>2.26.1</log4j.version>
   </properties>
   <dependencies>
@@ -29,7 +29,7 @@
       </exclusions>
     </dependency>
     <dependency>
-      <!-- Kafka 4.3 logs through slf4j 1.7 -->
+      <!-- Kafka logs through slf4j 1.7 -->
       <groupId>org.apache.logging.log4j</groupId>
       <artifactId>log4j-slf4j-impl</artifactId>
       <version>${log4j.version}</version>
