@@ -39,7 +39,7 @@
 //   - A repair is a rebuild or a rollback: the job replays its input and corrects its outputs.
 //   - A sorted copy is a second run of some steps, for the readers that need the order of time. The
 //     other readers get the results at once.
-//   - A star is several foreign-key joins of one table that store the rows of that table only once.
+//   - A star is one or more foreign-key joins of a table that store its rows only with their results.
 //   - A "program" that changes a graph is a Go program that embeds Weir, and sets the exported
 //     fields of a [Graph] after compiling.
 package topology

@@ -24,6 +24,12 @@ func joinsView(t *testing.T, asStar bool) *View {
 	if err != nil {
 		t.Fatal(err)
 	}
+	// A new star would end at the first inner join, but a stored one need not.
+	for _, s := range c.Graph.Shortcuts {
+		if s.Star != nil {
+			s.Off = s.IsPart
+		}
+	}
 	job, err := offline.Start(offline.Options{Graph: c.Graph, FirstForms: !asStar})
 	if err != nil || slices.Contains(job.Shortcuts(), "wide-join-m star") != asStar {
 		t.Fatal("the job has the wrong form: ", err)

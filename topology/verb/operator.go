@@ -157,7 +157,7 @@ type Context struct {
 	Prune func(b *record.Batch, value []byte) []byte
 	// Pairing tells the built-in join how to find its pairs. It may be nil.
 	Pairing *pairing.Plan
-	// Answer is set if the built-in join is a part of a star: several foreign-key joins of one
+	// Answer is set if the built-in join is a part of a star: the foreign-key joins of one
 	// table that run as a unit (package star). Such a join emits only the matching right row, in
 	// place of a joined row. Answer appends that message to dst.
 	//

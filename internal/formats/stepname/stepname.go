@@ -10,12 +10,14 @@ import "strings"
 
 // The suffixes that follow the name of an owner.
 const (
+	Ask      = ".ask"
 	Combine  = ".combine"
 	Decode   = ".decode"
 	Deliver  = ".deliver"
 	Encode   = ".encode"
 	Merge    = ".merge"
 	Order    = ".order"
+	Right    = ".right"
 	Rows     = ".rows"
 	Sequence = ".sequence"
 )

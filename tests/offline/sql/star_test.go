@@ -605,6 +605,23 @@ func continueStoredStar(t *testing.T, script, file string) {
 	}
 }
 
+func TestSingleStarsContinueIfTheReaderBetweenThemGoes(t *testing.T) {
+	outer := []string{"JOIN owners o", "LEFT JOIN owners o", " LEFT JOIN blocked b ON b.id = a.owner", "", "b.id", "t.id"}
+	job := newBank(t, 1)
+	job.dropsState = true
+	job.start(wideScript(append(outer, "a.owner; ", "a.owner; "+ownedReader)...))
+	job.feed(30)
+	job.commit()
+
+	_, err := job.edit(wideScript(outer...))
+	must(t, err)
+	if got := sizesOfStars(job.Job); got != "1 1" {
+		t.Errorf("the stars have [%s] joins", got)
+	}
+	job.feed(30)
+	job.expectRowsOf(rulesOff + wideScript(outer...))
+}
+
 // The stored star ends at the filtered dimension, and not at the earlier inner join.
 func TestAStoredPartOfAStarContinues(t *testing.T) {
 	script := wideScript("LEFT JOIN owners t", "JOIN "+goodOwners+" t")

@@ -50,7 +50,7 @@
 //	accumulator  The stored value of one aggregate function for one key.
 //	shortcut     An optimization that changes what an operator stores; see dag/shortcuts.go. A plan
 //	             offers shortcuts, and a job takes some of them (package shortcut).
-//	star         Several foreign-key joins of one table, which store its rows only once. Without
+//	star         One or more foreign-key joins of a table, which store its rows only once. Without
 //	             that shortcut, each join stores them again (a chain); see runtime/star.
 //	meaning      An expression in terms of source fields, such as "n > 1 where n = a + b". If a map
 //	             computes the field shop as lower(store), then the key shop means lower(store).

@@ -144,14 +144,14 @@ func (c *counts) add(n *node, steps []task.StepStats) {
 	// Of two identical operators, the planner may run only one. The other has no steps.
 	if n.Kind == jobstatus.OperatorNode && n.steps != nil {
 		c.out += steps[n.out].RecordsOut.Load()
-		if len(n.combiners) == 0 {
+		if len(n.entrances) == 0 {
 			c.in += steps[n.in].RecordsIn.Load()
 		}
 	}
 	for _, i := range n.parsers {
 		c.out = max(0, c.out-steps[i].Rejected.Load()-steps[i].Late.Load())
 	}
-	for _, i := range n.combiners {
+	for _, i := range n.entrances {
 		c.in += steps[i].RecordsIn.Load()
 	}
 	for _, i := range n.steps {

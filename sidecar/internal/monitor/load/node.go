@@ -3,6 +3,7 @@ package load
 import (
 	"slices"
 
+	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/topology"
 )
@@ -14,9 +15,9 @@ type node struct {
 	// input and its output, or -1.
 	steps   []int
 	in, out int
-	// combiners are the steps that aggregate before the exchange. They count the node's input,
-	// because the step at index in receives only their partial results.
-	combiners []int
+	// entrances count the node's input if the step at index in receives only a part of it: the partial
+	// results of an aggregation before the exchange, or the changes of a foreign key in a star join.
+	entrances []int
 	// parsers are the steps of a source that each record must pass before any reader gets it.
 	parsers []int
 	// chains lists the chains whose obstacles count for the node, in the order of its steps; see
@@ -52,8 +53,10 @@ func nodesOf(g *jobstatus.Graph, plan *topology.Plan) []node {
 	for i, step := range plan.Steps {
 		if n := byID[idOf(step.Owner)]; n != nil {
 			n.steps = append(n.steps, i)
-			if step.Combiner {
-				n.combiners = append(n.combiners, i)
+			asks := step.Name == n.ID+stepname.Ask
+			// The right side of a star join follows the step that asks it.
+			if step.Combiner || asks || step.Name == n.ID+stepname.Right && n.entrances != nil {
+				n.entrances = append(n.entrances, i)
 			}
 			if n.Kind == jobstatus.SourceNode && (step.Role == topology.RoleDecode || step.Role == topology.RoleTime) {
 				n.parsers = append(n.parsers, i)

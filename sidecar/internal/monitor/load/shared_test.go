@@ -23,7 +23,11 @@ sinks:
 
 // countedInputs returns the input of each node of a new job, if each step has got one record.
 func countedInputs(t *testing.T, pipeline string) map[string]int64 {
-	c, err := config.Parse("pipeline.yaml", []byte(pipeline), nil)
+	return countedInputsOf(t, "pipeline.yaml", pipeline)
+}
+
+func countedInputsOf(t *testing.T, file, pipeline string) map[string]int64 {
+	c, err := config.Parse(file, []byte(pipeline), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -67,5 +71,16 @@ sinks:
 func TestABypassedOperatorCountsItsKeyChange(t *testing.T) {
 	if got := countedInputs(t, bypassingPipeline); got["keyed"] != 1 {
 		t.Errorf("the nodes have the inputs %v, want 1 for keyed", got)
+	}
+}
+
+func TestAStarJoinCountsAllChangesOfBothTables(t *testing.T) {
+	const options = "WITH ('connector' = 'upsert-kafka', 'key.format' = 'json', 'value.format' = 'json', 'topic' = "
+	got := countedInputsOf(t, "job.sql", `SET 'pipeline.name' = 'job';
+CREATE TABLE a (id INT PRIMARY KEY NOT ENFORCED, n INT) `+options+`'a');
+CREATE TABLE x (id INT PRIMARY KEY NOT ENFORCED, n INT) `+options+`'x');
+INSERT INTO x SELECT a.id, b.n FROM a JOIN a b ON b.id = a.n;`)
+	if got["x-join-b"] != 2 {
+		t.Errorf("the nodes have the inputs %v, want 2 for the join", got)
 	}
 }

@@ -211,7 +211,7 @@ type OperatorBlueprint struct {
 	// Bypassed is true if the operator only gives the rows of a source's table a new, unique key, and
 	// a shortcut has therefore let it store nothing; see dag.Shortcut.RowsOf.
 	Bypassed bool `json:"bypassed,omitempty"`
-	// Star is set for the last of several joins that have stored their state as a star. Plan version 3
+	// Star is set for the last of the joins that have stored their state as a star. Plan version 3
 	// lacks it.
 	Star *star.Layout `json:"star,omitempty"`
 	// KeptBy and RowKeys occur only in plans of version 0, and package released clears them. KeptBy

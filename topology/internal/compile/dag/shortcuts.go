@@ -21,7 +21,7 @@ import (
 //	RowsOf  a top stores nothing, because the table of its source has the same rows
 //	Skips   a join leaves out rows or pairs that cannot be in a result
 //	Fields  a join or a table stores only some fields
-//	Star    several joins of one table store its rows only once
+//	Star    joins of one table store its rows only with their results
 //
 // An attempt is one run of the job, from a start or a recovery. migrate/setup chooses its
 // shortcuts.
@@ -65,7 +65,7 @@ type Shortcut struct {
 	// star. Operator is the last of those joins, and Between names the maps between them.
 	Star    *star.Layout
 	Between []string
-	// IsPart is true for a star whose joins are also offered as part of a longer one, which is Off.
+	// IsPart is true for a star whose joins are also offered as part of a longer one.
 	IsPart bool
 	// Follows names the joins upstream. If one of them takes a shortcut with Fields, the rows that
 	// arrive here lack fields too. This shortcut is then taken in any case, so that checkpoints
@@ -140,7 +140,7 @@ func (list Shortcuts) Continuing(step string, stored *star.Layout) *Shortcut {
 }
 
 // StarOf returns the shortcut with Star to which a step belongs, or nil. Among the offers of a graph,
-// that is a part (IsPart) if the step has one.
+// that is the one which a new job takes, if there is one.
 func (list Shortcuts) StarOf(step string) *Shortcut {
 	for _, s := range list {
 		// Index returns -1 for a nil Star.

@@ -71,7 +71,7 @@ func (p *planner) dimension(l *star.Layout, i int, fact *stream) *stream {
 	left := &o.Sides[verb.Left]
 
 	ask := func() step.Func { return l.Ask(i) }
-	questions := p.append(fact, factStep(o.Name+".ask", "take the changes of the foreign key", ask))
+	questions := p.append(fact, factStep(o.Name+stepname.Ask, "take the changes of the foreign key", ask))
 	questions.shape = left.Shape
 	questions = p.append(questions, physical.Step{
 		Name: o.Name + ".left", Role: dag.RoleSide, Does: "key " + left.Key.String() + " as the left input",

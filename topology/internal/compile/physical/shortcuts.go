@@ -67,7 +67,7 @@ func (p *Plan) layOutAgain() {
 
 // noteShortcuts records the shortcuts of p in its blueprint. A later restore learns from this what
 // the state lacks. The cases are an operator that shares the state of an equal one, a top that
-// stores nothing, the last join of a star (several joins that store their common left table only
+// stores nothing, the last join of a star (joins that store their common left table only
 // once), a step that stores only some fields, and a join that skips rows.
 func (p *Plan) noteShortcuts(b *blueprint.Blueprint) {
 	for _, s := range p.shortcuts {

@@ -60,19 +60,23 @@ func starJoin(g *graph, o *dag.OperatorNode) []offer {
 		return nil
 	}
 
-	parts := g.partsOfStar(whole.Star, func(j star.Join) bool { return j.Inner })
-	if parts == nil {
-		return []offer{{Shortcut: *whole}}
-	}
+	// An edit may end a star, and its in-flight records then need a backfill. A single join gains too
+	// little to risk that such an edit is refused.
+	whole.Off = whole.Off || len(whole.Star.Joins) == 1 && !g.canRecompute(o)
+	offers := g.partsOfStar(whole.Star, func(j star.Join) bool { return j.Inner })
+	whole.Off = whole.Off || offers != nil
+	offers = append(offers, offer{Shortcut: *whole})
 
-	// A job may have stored a longer star: the whole chain, or a part that ends at an inner join with
-	// a filtered dimension.
+	// A job may have stored other parts: those that end at an inner join with a filtered dimension,
+	// or single joins whose results had further readers before an edit.
 	isFiltered := func(j star.Join) bool { return j.Inner && g.selectsRows(g.Operator(j.Name)) }
-	longer := append(g.partsOfStar(whole.Star, isFiltered), offer{Shortcut: *whole})
-	for i := range longer {
-		longer[i].Off = true
+	for _, ends := range []func(star.Join) bool{isFiltered, func(star.Join) bool { return true }} {
+		for _, part := range g.partsOfStar(whole.Star, ends) {
+			part.Off = true
+			offers = append(offers, part)
+		}
 	}
-	return append(parts, longer...)
+	return offers
 }
 
 // partsOfStar cuts a star after each join for which ends is true. It returns nil if that leaves the

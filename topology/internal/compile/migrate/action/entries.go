@@ -101,7 +101,7 @@ type KeepBorrowing struct{ Step string }
 
 func (KeepBorrowing) effects() effects { return none }
 
-// KeepStar concerns a star, in which several foreign-key joins of one table store its rows only
+// KeepStar concerns a star, in which the foreign-key joins of one table store its rows only
 // once. With this action, the step stays a part of the star, and keeps its entries. Without it, the
 // restore gives the step the entries that it would have if each join stored its own input.
 type KeepStar struct{}

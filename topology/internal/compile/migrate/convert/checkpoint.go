@@ -28,7 +28,7 @@ import (
 //
 // A borrowed table belongs to a top, such as the three largest orders of each shop. The top stores
 // those rows anyway, so the table does not store them again. An omitted table is, for example, the
-// current totals of a sum that nobody has read as a table so far. A star is several foreign-key
+// current totals of a sum that nobody has read as a table so far. A star is one or more foreign-key
 // joins that store the rows of their common left table once.
 //
 // Each function takes the transition t of one step: the decision on which stored state it gets.

@@ -27,7 +27,7 @@ import (
 //
 // It handles three cases in which entries are stored elsewhere: tables that borrow from a top,
 // tables that the stored plan omitted and that the restore makes from their operator's state
-// (addOmittedTables), and stars, which are several joins that store a common table only once.
+// (addOmittedTables), and stars, which are joins that store a common table only once.
 func LocateEntries(c *decision.Comparison, conversion released.Conversion) {
 	noteRankings(withOmittedTables(c, conversion.Before), conversion.Now, conversion, c.List)
 	noteOmittedTables(c)

@@ -10,7 +10,7 @@
 //     step, and To the new one. The step continues if it keeps its state. The actions of a
 //     transition are its instructions for the restore.
 //   - A shortcut is an optimization that changes what an operator stores; see dag/shortcuts.go.
-//   - A star is a shortcut for several foreign-key joins of one table, which then store its rows
+//   - A star is a shortcut for the foreign-key joins of one table, which then store its rows
 //     only once.
 //   - A top is the verb that keeps the first N rows of each key.
 //   - The stage Rows of a source or an operator stores its results as a table.
