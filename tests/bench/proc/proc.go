@@ -37,15 +37,30 @@ func Used(pid int) (seconds float64, running bool) {
 
 // usedBy is Used for the directory of a process or a thread.
 func usedBy(dir string) (seconds float64, running bool) {
-	stat, err := os.ReadFile(dir + "/stat")
-	if err != nil {
+	f := statFields(dir)
+	if f == nil {
 		return 0, false
 	}
-	// The command name is in parentheses and may have spaces, so only the text after it is split.
-	// Field 0 is then the state, where Z is a process that has exited. 11 and 12 are the user and
-	// the system time; see proc_pid_stat(5).
-	f := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
-	return sum(f[11:13]), f[0] != "Z"
+	return sum(f[ownTimes : ownTimes+2]), f[state] != "Z" // Z is a process that has exited
+}
+
+// These are indexes into the result of statFields; see proc_pid_stat(5). ownTimes and reapedTimes
+// each have a user time, which the system time follows.
+const (
+	state       = 0
+	parentID    = 1
+	ownTimes    = 11
+	reapedTimes = 13
+)
+
+// statFields returns the fields of the file stat in a directory, or nil if that has no process. It
+// starts after the command name, which is in parentheses and may have spaces.
+func statFields(dir string) []string {
+	stat, err := os.ReadFile(dir + "/stat")
+	if err != nil {
+		return nil
+	}
+	return strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
 }
 
 // times returns the times summed over all CPUs, in the order of proc_stat(5): user, nice, system,
