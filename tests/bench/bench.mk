@@ -22,6 +22,9 @@ bench-nexmark: kafka ## Nexmark on Weir and Flink SQL, into bench-results/; Q=5 
 bench-everyday: kafka ## everyday SQL on Weir and Flink, into bench-results/; SCRIPTS=top-pages is one script, SYSTEMS=weir skips Flink
 	$(GO) test -count=1 -timeout 6h -tags bench -v -run '^TestEveryday$$' ./tests/bench/everyday
 
+bench-features: kafka ## the CPU of each feature against a baseline; ROWS='filter,avro_*' selects rows, RECORDS= sets the size
+	$(GO) test -count=1 -timeout 2h -tags bench -v ./tests/bench/features
+
 bench-steady: kafka ## CPU, memory and checkpoint bytes of Weir and Flink under steady traffic, into bench-results/; takes three hours
 	INTERVAL_MS=$(or $(INTERVAL_MS),1000) $(GO) test -count=1 -timeout 12h -tags bench -v -run '^TestSteady$$' ./tests/bench/everyday
 

@@ -25,6 +25,9 @@ type Binary struct {
 	profiles string
 }
 
+// Path returns the file of the binary.
+func (b *Binary) Path() string { return b.path }
+
 // KindOf returns the name of a system without its commit or path, as in weir-sql@23b9540.
 func KindOf(name string) string {
 	kind, _, _ := strings.Cut(name, "@")
