@@ -53,7 +53,7 @@ func (t *target) equals(other *target) bool {
 // read returns the row in a value. Its errors quote no more of the value than a host or the name of a
 // header.
 func (a *API) read(value []byte) (*row, error) {
-	body, fields, err := splitParts(value)
+	body, fields, err := splitParts(value, a.urlColumns())
 	if err != nil {
 		return nil, err
 	}
@@ -79,9 +79,19 @@ func (a *API) read(value []byte) (*row, error) {
 	return r, nil
 }
 
-// splitParts returns a JSON object without the fields that give parts of the request, and the values of
-// all its fields. It keeps the spelling and the order of the other fields.
-func splitParts(value []byte) (body []byte, fields map[string][]byte, _ error) {
+// urlColumns returns the column for each placeholder of the API's URL.
+func (a *API) urlColumns() (columns []string) {
+	if a.URL != nil {
+		for _, name := range a.URL.Names {
+			columns = append(columns, a.Column(name))
+		}
+	}
+	return columns
+}
+
+// splitParts returns a JSON object without the fields that give parts of the request. It keeps the
+// spelling and the order of the other fields. fields has the values of those parts, and of columns.
+func splitParts(value []byte, columns []string) (body []byte, fields map[string][]byte, _ error) {
 	d := jsontext.NewDecoder(bytes.NewBuffer(value), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
 	if start, err := d.ReadToken(); err != nil || start.Kind() != '{' {
 		return nil, nil, errNoObject
@@ -101,8 +111,12 @@ func splitParts(value []byte) (body []byte, fields map[string][]byte, _ error) {
 		}
 
 		end := int(d.InputOffset())
-		fields[name] = value[end-len(member) : end]
-		if part, isOwn := strings.CutPrefix(name, partPrefix); !isOwn || !slices.Contains(parts, part) {
+		part, hasPrefix := strings.CutPrefix(name, partPrefix)
+		isPart := hasPrefix && slices.Contains(parts, part)
+		if isPart || slices.Contains(columns, name) {
+			fields[strings.Clone(name)] = value[end-len(member) : end] // the other names stay on the stack
+		}
+		if !isPart {
 			body = append(append(body, bytes.TrimLeft(value[from:end], ","+space)...), ',')
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
@@ -166,13 +167,14 @@ func FuzzSplitParts(f *testing.F) {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, value []byte) {
-		body, fields, err := splitParts(value)
+		var want, got map[string]json.RawMessage
+		invalid := json.Unmarshal(value, &want)
+		body, fields, err := splitParts(value, slices.Collect(maps.Keys(want)))
 		if err != nil {
 			return
 		}
 
-		var want, got map[string]json.RawMessage
-		if json.Unmarshal(value, &want) != nil || json.Unmarshal(body, &got) != nil {
+		if invalid != nil || json.Unmarshal(body, &got) != nil {
 			t.Fatalf("%q gives %q", value, body)
 		}
 		for name, member := range want {
