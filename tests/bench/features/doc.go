@@ -12,8 +12,8 @@
 // A row has one of three kinds of baseline:
 //
 //   - Another row, which does the same work without the feature.
-//   - Another tool, such as DuckDB or COPY. It runs only on the large input, and its clock starts
-//     after its own start.
+//   - Another tool, such as DuckDB or COPY. It runs only on the large input. The time does not
+//     include the start of Python or of a server.
 //   - The row's own small input, including the start. The ratio then shows whether the cost grows
 //     faster than the input.
 //

@@ -7,8 +7,10 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"strings"
+	"strconv"
 	"sync/atomic"
+
+	"github.com/weirstream/weir/tests/programs"
 )
 
 func httpSections(records int) []section {
@@ -20,8 +22,7 @@ func httpSections(records int) []section {
 		{"http_lookup_cached", "filter", 4, func(x trial) float64 { return x.run(x.lookup("quantity", cached)).seconds }},
 	}}
 
-	// Each record needs a request. The figures include the server, which shares a process with the
-	// baseline's client.
+	// Each record needs a request. The figures include the service, and a job adds its topics.
 	requests := section{
 		unit: "request", size: records / 10,
 		rows: []row{
@@ -80,20 +81,17 @@ func (x trial) lookup(column, options string) job {
 	return job{tables: x.source(allColumns.declared()) + known, query: fmt.Sprintf(lookupQuery, "", column)}
 }
 
-// requesting measures package net/http, as the client and as the server.
+// requesting measures the command client, together with a service.
 func requesting(method string, service http.Handler, body string) measure {
 	return func(x trial) float64 {
-		url := x.serve(service)
-		return x.withClient(noServer, func() {
-			for range x.n {
-				x.mustRequest(method, url, body)
-			}
-		})
+		client := programs.Build(x.t, "tests/bench/features/client")
+		send := command{args: []string{client, strconv.Itoa(x.n), method, x.serve(service), body}}
+		return x.ownMeter(func() float64 { return x.seconds(send) })
 	}
 }
 
-func (x trial) request(method, url, body string) (status int, reply []byte, err error) {
-	request, err := http.NewRequestWithContext(x.t.Context(), method, url, strings.NewReader(body))
+func (x trial) get(url string) (status int, reply []byte, err error) {
+	request, err := http.NewRequestWithContext(x.t.Context(), http.MethodGet, url, http.NoBody)
 	must(x.t, err)
 	response, err := http.DefaultClient.Do(request)
 	if err != nil {
@@ -102,13 +100,4 @@ func (x trial) request(method, url, body string) (status int, reply []byte, err 
 	defer response.Body.Close()
 	reply, err = io.ReadAll(response.Body)
 	return response.StatusCode, reply, err
-}
-
-func (x trial) mustRequest(method, url, body string) []byte {
-	status, reply, err := x.request(method, url, body)
-	must(x.t, err)
-	if status != http.StatusOK {
-		x.t.Fatalf("%s %s: status %d: %s", method, url, status, reply)
-	}
-	return reply
 }

@@ -155,7 +155,7 @@ func (r running) wantRunning() { r.process.CPUSeconds() }
 func (x trial) await(job running, path string) {
 	programs.Until(x.t, path, func() error {
 		job.wantRunning()
-		status, reply, err := x.request(http.MethodGet, "http://"+job.address+path, "")
+		status, reply, err := x.get("http://" + job.address + path)
 		if err == nil && status != http.StatusOK {
 			err = fmt.Errorf("status %d: %s", status, reply)
 		}

@@ -4,7 +4,6 @@ package features
 
 import (
 	"net"
-	"net/http"
 	"strings"
 
 	"github.com/weirstream/weir/internal/testhook/testrun"
@@ -111,7 +110,7 @@ func inPython(declaration, path, query string) measure {
 			"python3", "functions/service.py", port)
 		programs.Until(x.t, "a running service", func() error {
 			programs.WantRunning(x.t, service)
-			_, _, err := x.request(http.MethodGet, "http://"+listen, "")
+			_, _, err := x.get("http://" + listen)
 			return err
 		})
 

@@ -100,7 +100,8 @@ func reading(path string, rows int) measure {
 		v := x.withSize(x.records).view()
 		return v.meter.during(func() {
 			for i := range x.n {
-				reply := x.mustRequest(http.MethodGet, "http://"+v.address+viewPath+fmt.Sprintf(path, x.randomID(i)), "")
+				_, reply, err := x.get("http://" + v.address + viewPath + fmt.Sprintf(path, x.randomID(i)))
+				must(x.t, err)
 				x.wantCount("rows", strings.Count(string(reply), `"versions":`), rows)
 			}
 		})
