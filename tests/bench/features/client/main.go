@@ -5,8 +5,8 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
-	"log"
 	"net/http"
 	"os"
 	"strconv"
@@ -19,7 +19,8 @@ func main() {
 		err = send(os.Args[2], os.Args[3], os.Args[4])
 	}
 	if err != nil {
-		log.Fatal(err)
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
 	}
 }
 
