@@ -67,9 +67,9 @@ func (c *compilation) offerReordered() {
 		}
 		// A fact table, such as orders, refers to dimensions, such as shops and their cities. If
 		// this order joins the dimensions with each other first, FactJoins names the last join of
-		// each fact table. The order is then preferred only if aggregates read those joins, which
-		// AreFreeToRecompute tests; dimensions.go gives the reason.
-		other.Preferred = form.Preferred && !spec.NoRules && shortcut.AreFreeToRecompute(other, form.FactJoins)
+		// each fact table. The order is then preferred only if a backfill could compute those joins
+		// again; dimensions.go gives the reason.
+		other.Preferred = form.Preferred && !spec.NoRules && shortcut.TakeDimensionsFirst(other, form.FactJoins)
 		g.Reordered = append(g.Reordered, other)
 		if other.Preferred && form.FactJoins != nil {
 			explainFactJoins(g, form.FactJoins)

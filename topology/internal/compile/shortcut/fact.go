@@ -16,10 +16,10 @@ import (
 // joins as a view, if nothing else reads that view. The conditions on any other of the tables are
 // tested before its join, so that the facts which refer to a failing row have no stored result.
 //
-// An edit to seats > 50 would need the skipped shops. The source still has all rows, so a backfill
-// can compute the joins again. A new join takes the shortcut only if all its results go to
-// aggregates. The edited condition changes the input of those aggregates, so they are recomputed
-// with or without the shortcut. Recomputing the joins as well then makes no difference to any sink.
+// An edit to seats > 50 would need the skipped shops. The table before the join still has all rows,
+// whether it is that of a source or of a group, so a backfill can compute the joins again. The edit
+// recomputes the readers and rewrites the topics with or without the shortcut. A new join takes it
+// only if recomputing the joins as well harms no output; see isFreeToRecompute.
 //
 // Example of filter_fact:
 //
@@ -49,12 +49,12 @@ func filterFact(g *graph, o *dag.OperatorNode) (offers []offer) {
 	if !joinsByRowKey(o) || !g.isMadeOfSourceTables(g.lastJoin(o)) {
 		return nil
 	}
-	// Only repeatable maps and filters may lie between a source and the side. So the left side
-	// qualifies only in the first join of the clause.
-	if g.repeatsSourceRows(o.From) {
+	// The left side is tested only in the first join of a chain. The later ones get no failing row,
+	// and may be part of a star, which has no step for their left sides.
+	if g.repeatsRows(o.From) && !joinsByRowKey(g.leftTable(o)) {
 		offers = g.filterSide(o, verb.Left)
 	}
-	if g.repeatsSourceRows(g.beforeRekeying(o.Sides[verb.Right].From)) {
+	if g.repeatsRows(o.Sides[verb.Right].From) {
 		offers = append(offers, g.filterSide(o, verb.Right)...)
 	}
 	return offers
@@ -80,27 +80,59 @@ func (g *graph) filterSide(o *dag.OperatorNode, side int) (offers []offer) {
 		s.OfTable = true
 		// A further reader of a view would need the skipped rows. The backfill must then give the present
 		// readers the same results, and the join should get the rows back before that is impossible.
+		// The same holds for any condition before a sink, whose edit needs no backfill of its own.
 		s.Off = !g.isFreeToRecompute(o) || c.behindView && !g.recomputesUnnoticed(o)
-		s.Retires = c.behindView && !g.canRecompute(o)
+		s.Retires = c.behindView && !g.canRecompute(o) || !g.feedsOnlyAggregates(g.lastJoin(o)) && !g.backfillsSafely(o)
 		offers = append(offers, offer{Shortcut: s})
 	}
 	return offers
 }
 
-// AreFreeToRecompute reports whether no output could tell that a backfill has computed some joins
-// again. Only aggregates may read their FROM clauses, and a backfill must be able to compute those.
-func AreFreeToRecompute(g *dag.Graph, joins []string) bool {
+// TakeDimensionsFirst reports whether a new job may run some joins of facts after their dimensions
+// have been joined with each other. A backfill must be free to restore the written order. Unless
+// only aggregates read a join, its facts must also be the rows of a source: a group or a ranking
+// often has fewer rows than the dimensions, and joining those first would then store more.
+func TakeDimensionsFirst(g *dag.Graph, joins []string) bool {
 	indexed := newGraph(g)
-	return !slices.ContainsFunc(joins, func(name string) bool { return !indexed.isFreeToRecompute(g.Operator(name)) })
+	return !slices.ContainsFunc(joins, func(name string) bool {
+		o := g.Operator(name)
+		return !indexed.isFreeToRecompute(o) || !indexed.feedsOnlyAggregates(indexed.lastJoin(o)) && !indexed.joinsSource(o)
+	})
 }
 
-// isFreeToRecompute reports whether a backfill can compute the join o again without an effect on
-// any output. The results must have no event time, and the last join of the FROM clause must feed
-// only aggregates. A backfill must be able to compute o and the state downstream, and no reader may
-// notice that the join forms a pair only after the edit, instead of when its rows arrived
-// (seesLatePairs).
+// leftTable returns the operator that stores the table on the left side of the join o. It returns
+// nil if that is the table of a source.
+func (g *graph) leftTable(o *dag.OperatorNode) *dag.OperatorNode {
+	return g.Operator(g.longestPathTo(o.From[0]).start)
+}
+
+// joinsSource reports whether the chain of joins that ends with o begins with the rows of a source.
+func (g *graph) joinsSource(o *dag.OperatorNode) bool {
+	left := g.leftTable(o)
+	return left == nil || joinsByRowKey(left) && g.joinsSource(left)
+}
+
+// isFreeToRecompute reports whether a backfill can compute the join o again without harm to any
+// output. If the last join of the FROM clause feeds only aggregates, an edit of the clause
+// recomputes those anyway. Any other reader must get the rows that it has already, and each sink
+// must replace its rows by their keys, so that writing them again changes nothing.
 func (g *graph) isFreeToRecompute(o *dag.OperatorNode) bool {
-	return g.canRecompute(o) && g.feedsOnlyAggregates(g.lastJoin(o)) && !g.seesLatePairs(o)
+	return g.backfillsSafely(o) &&
+		(g.feedsOnlyAggregates(g.lastJoin(o)) || g.recomputesUnnoticed(o) && g.sinksReplaceRows(o))
+}
+
+// backfillsSafely reports whether a backfill can compute the join o and the state downstream, and
+// no reader would notice that a pair forms only after the edit, instead of when its rows arrived.
+func (g *graph) backfillsSafely(o *dag.OperatorNode) bool {
+	return g.canRecompute(o) && !g.seesLatePairs(o)
+}
+
+// sinksReplaceRows reports whether each sink downstream of o writes rows by their keys.
+func (g *graph) sinksReplaceRows(o *dag.OperatorNode) bool {
+	reached := g.downstream(o)
+	return !slices.ContainsFunc(g.Sinks, func(k dag.SinkNode) bool {
+		return slices.ContainsFunc(k.From, func(name string) bool { return reached[name] }) && !g.WritesRows(&k)
+	})
 }
 
 // canRecompute reports whether a backfill can compute the join o and the state downstream of it. The
@@ -115,16 +147,6 @@ func joinsByRowKey(o *dag.OperatorNode) bool {
 	return j != nil && j.state.JoinsByRowKey()
 }
 
-// repeatsSourceRows reports whether from is one stream that leads back to a source through maps and
-// filters, with at least one map. Their expressions must give the same values each time that they
-// see a row. When the row changes later, the join tests its old version again, and must reach the
-// same verdict as the first time.
-func (g *graph) repeatsSourceRows(from []string) bool {
-	p := g.longestPathTo(from[0])
-	return len(from) == 1 && g.Source(p.start) != nil && slices.ContainsFunc(p.steps, isMap) &&
-		!slices.ContainsFunc(p.steps, func(o *dag.OperatorNode) bool { return slices.ContainsFunc(o.Expressions, mayVary) })
-}
-
 // mayVary reports whether an expression may give another value when it sees a row for the second
 // time, as the old row of a change. That is so for a random number, for metadata such as the
 // offset, and for any expression that is not SQL.
@@ -136,13 +158,17 @@ func mayVary(own dag.VerbExpression) bool {
 
 // lastJoin returns the last join of the FROM clause that has the join o. Between two joins of one
 // clause lie any number of filters and then one map, and each of those streams has only one reader.
+// A join among dimensions (dimensions_first) needs no map before the next join.
 func (g *graph) lastJoin(o *dag.OperatorNode) *dag.OperatorNode {
 	next := g.onlyReader(o)
 	for isFilter(next) {
 		next = g.onlyReader(next)
 	}
-	if isMap(next) && anyJoin(g.onlyReader(next)) != nil {
-		return g.lastJoin(g.onlyReader(next))
+	if isMap(next) {
+		next = g.onlyReader(next)
+	}
+	if anyJoin(next) != nil {
+		return g.lastJoin(next)
 	}
 	return o
 }

@@ -54,6 +54,17 @@ func (g *graph) onlyReader(o *dag.OperatorNode) *dag.OperatorNode {
 	return nil
 }
 
+// downstream returns the names of o and of all operators that its results reach.
+func (g *graph) downstream(o *dag.OperatorNode) map[string]bool {
+	reached := map[string]bool{o.Name: true}
+	for i := range g.Operators {
+		if next := &g.Operators[i]; slices.ContainsFunc(inputs(next), func(name string) bool { return reached[name] }) {
+			reached[next.Name] = true
+		}
+	}
+	return reached
+}
+
 // meet reports whether the results of a and b reach a common operator.
 func (g *graph) meet(a, b *dag.OperatorNode) bool {
 	const ofA, ofB = 1, 2

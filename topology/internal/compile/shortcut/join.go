@@ -144,6 +144,12 @@ func (g *graph) conditions(j *storingJoin) []condition {
 		list.addParts(next.Expressions[0].Program, false, j.origin)
 	}
 
+	// A join among dimensions (dimensions_first) is read by the next join directly.
+	if j.passesTables && next == g.onlyReader(j.OperatorNode) {
+		for _, c := range g.conditionsOfReader(j.OperatorNode, true) {
+			list.add(c, j.origin)
+		}
+	}
 	if isMap(next) {
 		columns := columnsOf(next)
 		list.mayFail = list.mayFail || columns.canFail()

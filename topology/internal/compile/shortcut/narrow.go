@@ -129,16 +129,10 @@ func (f termFinder) addFilter(e *expr.Expr) bool {
 // change. A verb that keeps the latest of several rows with one key (LatestWins without UniqueKey)
 // would misjudge the age of the pair.
 func (g *graph) seesLatePairs(of *dag.OperatorNode) bool {
-	reached := map[string]bool{of.Name: true}
+	reached := g.downstream(of)
 	isReached := func(name string) bool { return reached[name] }
-	for i := range g.Operators {
-		o := &g.Operators[i]
-		if !slices.ContainsFunc(inputs(o), isReached) {
-			continue
-		}
-
-		reached[o.Name] = true
-		if traits := &o.Compiled.Traits; traits.LatestWins && !traits.UniqueKey {
+	for name := range reached {
+		if traits := &g.Operator(name).Compiled.Traits; traits.LatestWins && !traits.UniqueKey {
 			return true
 		}
 	}

@@ -80,10 +80,11 @@ func narrowJoin(g *graph, o *dag.OperatorNode) []offer {
 }
 
 // selectsUnused reports whether a map behind o and its filters copies a column that nothing uses.
+// For a join among dimensions, that map is behind the next join.
 // Without such a view, a join could drop only its keys, which is not worth a backfill after an edit.
 func (g *graph) selectsUnused(o *dag.OperatorNode) bool {
 	return slices.ContainsFunc(g.readers[o.Name], func(reader *dag.OperatorNode) bool {
-		if isFilter(reader) {
+		if isFilter(reader) || joinsByRowKey(reader) {
 			return g.selectsUnused(reader)
 		}
 		return isMap(reader) && unusedCopies(reader, g.used.streams[reader.Name]) != nil
@@ -120,32 +121,28 @@ func (g *graph) beforeRekeying(from []string) []string {
 // recomputesUnnoticed reports whether a backfill of the join o, which must be possible, would give
 // the readers that an edit has not changed the same rows again, and would call no service.
 func (g *graph) recomputesUnnoticed(o *dag.OperatorNode) bool {
-	if !followsRows(o) || !g.isMadeOfSourceTables(o) || g.seesLatePairs(o) {
+	if !g.isMadeOfSourceTables(o) || g.seesLatePairs(o) {
 		return false
 	}
 	for _, side := range o.Sides {
 		// The error of a key is held under the row that has caused it, which must not change its form.
-		if !g.repeatsRows(side.From) || side.Key != nil && side.Key.Program.CanFail() {
+		repeats := g.repeatsRows(side.From) || joinsByRowKey(g.Operator(side.From[0]))
+		if !repeats || side.Key != nil && side.Key.Program.CanFail() {
 			return false
 		}
 	}
 
-	reached := map[string]bool{o.Name: true}
-	for i := range g.Operators {
-		next := &g.Operators[i]
-		if !slices.ContainsFunc(inputs(next), func(name string) bool { return reached[name] }) {
-			continue
-		}
-		if !followsRows(next) {
+	for name := range g.downstream(o) {
+		if !followsRows(g.Operator(name)) {
 			return false
 		}
-		reached[next.Name] = true
 	}
 	return true
 }
 
 // repeatsRows reports whether the maps and filters that lead to a side of a join give the same
-// results each time that they see a row. At least one of them must be a map.
+// results each time that they see a row. At least one of them must be a map. When the row changes
+// later, its old version passes them again, and the join must get what it got the first time.
 func (g *graph) repeatsRows(from []string) bool {
 	from = g.beforeRekeying(from)
 	steps := g.longestPathTo(from[0]).steps
