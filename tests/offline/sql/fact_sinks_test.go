@@ -22,7 +22,8 @@ var factClauses = []string{
 		"ON o.id = [a.owner|a.owner|a.id]",
 	"[|LEFT] JOIN owners t ON t.id = [o.tier|o.tier|a.owner|a.id]",
 	"[|WHERE a.balance > [2000|4000] [|AND t.tier > 0|OR t.tier IS NULL]|WHERE o.tier < [2|3]];",
-	"INSERT INTO res [SELECT id, [balance|tier|balance + far] FROM @v|SELECT id, " + wholeFact + " FROM @v|" +
+	"INSERT INTO res [SELECT id, [balance|tier|balance + far] FROM @v|" +
+		"SELECT id, " + wholeFact + " FROM @v|" +
 		"SELECT COALESCE(tier, 9), [id|" + wholeFact + "] FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY COALESCE(tier, 9) " +
 		"ORDER BY [balance|owner]) AS rn FROM @v) WHERE rn = 1|" +
 		"SELECT rn, [id|" + wholeFact + "] FROM (SELECT *, ROW_NUMBER() OVER (ORDER BY [balance|owner]) AS rn " +
@@ -182,7 +183,8 @@ func TestTheRulesForFactsRefuseNoEditOfRandomSinks(t *testing.T) {
 func (b *bankJob) expectTopicsOf(model, fresh *bankJob) {
 	b.t.Helper()
 	for _, topic := range []string{"res", "sibling", "third"} {
-		got, want, right := compactedTopic(b.Job, topic), compactedTopic(model.Job, topic), compactedTopic(fresh.Job, topic)
+		got, want := compactedTopic(b.Job, topic), compactedTopic(model.Job, topic)
+		right := compactedTopic(fresh.Job, topic)
 		for _, key := range slices.Concat(slices.Collect(maps.Keys(got)), slices.Collect(maps.Keys(want))) {
 			if got[key] != want[key] && got[key] != right[key] {
 				b.t.Fatalf("%s has %q for %s, want %q or %q", topic, got[key], key, want[key], right[key])
@@ -259,8 +261,17 @@ func TestAJoinGetsItsSkippedRowsBackWithoutWritingThem(t *testing.T) {
 				t.Errorf("%s: the row %s was written again", addition, r.Key)
 			}
 		}
-		job.feed(30)
-		job.expectRowsOf(rulesOff + s.text(job))
+
+		// A new sink gets the stored results of the join, which must be complete.
+		s.clauses[1] = strings.Replace(s.clauses[1], "4000", "0", 1) + "INSERT INTO sibling SELECT * FROM v;"
+		_, err = job.edit(s.text(job))
+		must(t, err)
+		fresh := newBank(t, 0)
+		fresh.start(rulesOff + s.text(job))
+		fresh.follow(job)
+		if got, want := compactedTopic(job.Job, "sibling"), compactedTopic(fresh.Job, "sibling"); !maps.Equal(got, want) {
+			t.Errorf("%s: sibling has %v, want %v", addition, got, want)
+		}
 	}
 }
 

@@ -51,10 +51,10 @@ func filterFact(g *graph, o *dag.OperatorNode) (offers []offer) {
 	}
 	// The left side is tested only in the first join of a chain. The later ones get no failing row,
 	// and may be part of a star, which has no step for their left sides.
-	if g.repeatsRows(o.From) && !joinsByRowKey(g.leftTable(o)) {
+	if g.repeatsStoredRows(o.From) && !joinsByRowKey(g.leftTable(o)) {
 		offers = g.filterSide(o, verb.Left)
 	}
-	if g.repeatsRows(o.Sides[verb.Right].From) {
+	if g.repeatsStoredRows(o.Sides[verb.Right].From) {
 		offers = append(offers, g.filterSide(o, verb.Right)...)
 	}
 	return offers
@@ -82,7 +82,8 @@ func (g *graph) filterSide(o *dag.OperatorNode, side int) (offers []offer) {
 		// readers the same results, and the join should get the rows back before that is impossible.
 		// The same holds for any condition before a sink, whose edit needs no backfill of its own.
 		s.Off = !g.isFreeToRecompute(o) || c.behindView && !g.recomputesUnnoticed(o)
-		s.Retires = c.behindView && !g.canRecompute(o) || !g.feedsOnlyAggregates(g.lastJoin(o)) && !g.backfillsSafely(o)
+		s.Retires = c.behindView && !g.canRecompute(o) ||
+			!g.feedsOnlyAggregates(g.lastJoin(o)) && !g.backfillsSafely(o)
 		offers = append(offers, offer{Shortcut: s})
 	}
 	return offers
@@ -145,6 +146,12 @@ func (g *graph) canRecompute(o *dag.OperatorNode) bool {
 func joinsByRowKey(o *dag.OperatorNode) bool {
 	j := anyJoin(o)
 	return j != nil && j.state.JoinsByRowKey()
+}
+
+// repeatsStoredRows reports whether only repeatable maps and filters lie between a stored table and
+// a side of a join. The test of an old row then has the verdict that the row got when it was new.
+func (g *graph) repeatsStoredRows(from []string) bool {
+	return g.repeatsRows(from) && g.RowsOf(g.longestPathTo(g.beforeRekeying(from)[0]).start) != nil
 }
 
 // mayVary reports whether an expression may give another value when it sees a row for the second

@@ -50,7 +50,8 @@ func withSkippedRows(
 	for _, name := range skippers {
 		marked.To(name).History.GetsSkippedRows = true
 	}
-	if whole, blocked := bestBackfill(before, now, marked, nil); blocked == nil && troubles(whole) <= troubles(planned) {
+	whole, blocked := bestBackfill(before, now, marked, nil)
+	if blocked == nil && troubles(whole) <= troubles(planned) {
 		return marked, whole
 	}
 	return list, planned

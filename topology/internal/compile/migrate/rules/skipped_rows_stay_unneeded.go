@@ -42,7 +42,8 @@ func judgeSkippedRows(c *decision.Comparison) {
 			continue
 		}
 
-		c.List[i].GiveUp("SkippedRowsStayUnneeded", "it has skipped the rows that fail a condition, and may now need them")
+		c.List[i].GiveUp("SkippedRowsStayUnneeded",
+			"it has skipped the rows that fail a condition, and may now need them")
 		if !slices.ContainsFunc(p.Was.Skips, func(rows skip.Rows) bool { return !rows.OfInput() }) {
 			c.List[i].History.ApartFromRows = &verdict
 		}
