@@ -37,10 +37,10 @@ import (
 //
 //	shops.rows <- shops
 //	cities.rows <- cities
-//	report-join-c <- shops.rows, cities.rows
-//	report-join-c.rows <- report-join-c, shops.rows
-//	report-join-b <- report-join-c.rows, shops.rows
-//	report-join-b.rows <- report-join-b, report-join-c.rows
+//	report-join-b-early <- cities.rows, shops.rows
+//	report-join-b-early.rows <- report-join-b-early, cities.rows
+//	report-join-b <- shops.rows, report-join-b-early.rows
+//	report-join-b.rows <- report-join-b, shops.rows
 
 // offerReordered compiles each alternative join order, and adds its graph to Graph.Reordered. It
 // leaves an order out if that does not compile.
@@ -65,9 +65,9 @@ func (c *compilation) offerReordered() {
 		}
 		// A fact table, such as orders, refers to dimensions, such as shops and their cities. If
 		// this order joins the dimensions with each other first, FactJoins names the last join of
-		// each fact table. The order is then preferred only if aggregates read those joins, which
-		// AreFreeToRecompute tests; dimensions.go gives the reason.
-		other.Preferred = form.Preferred && !spec.NoRules && shortcut.AreFreeToRecompute(other, form.FactJoins)
+		// each fact table. The order is then preferred only if a backfill could compute those joins
+		// again; dimensions.go gives the reason.
+		other.Preferred = form.Preferred && !spec.NoRules && shortcut.TakeDimensionsFirst(other, form.FactJoins)
 		g.Reordered = append(g.Reordered, other)
 		if other.Preferred && form.FactJoins != nil {
 			explainFactJoins(g, form.FactJoins)
