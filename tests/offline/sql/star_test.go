@@ -94,7 +94,7 @@ func TestWhichJoinsFormAStar(t *testing.T) {
 		"inner joins":              {[]string{"LEFT JOIN", "JOIN"}, "1 1 1"},
 		"a computed key":           {[]string{"t.id = a.id", "t.id = COALESCE(a.owner, a.id)"}, "3"},
 		"a table from a stream":    {[]string{"owners t", sums + " t"}, "3"},
-		"a key of a dimension":     {[]string{"b.id = a.owner", "b.id = t.tier"}, "2 1"},
+		"a key of a dimension":     {[]string{"b.id = a.owner", "b.id = t.tier"}, "1 2"},
 		"a key that can fail":      {[]string{"b.id = a.owner", "b.id = 6 / a.owner"}, "2"},
 		"a further condition":      {[]string{"b.id = a.owner", "b.id = a.owner AND b.id < a.id"}, "2"},
 		"a computed column":        {[]string{"a.balance, o.tier", "a.balance, COALESCE(o.tier, 1) AS tier"}, "1 2"},
@@ -335,7 +335,7 @@ var starEdits = map[string]struct {
 	"an inner join":     {[]string{"LEFT JOIN blocked", "JOIN blocked"}, 3, true},
 	"another key":       {[]string{"b.id = a.owner", "b.id = a.id"}, 3, true},
 	"a further join":    {[]string{"b.id = a.owner", "b.id = a.owner JOIN owners s ON s.id = a.owner"}, 4, true},
-	"a snowflake":       {[]string{"b.id = a.owner", "b.id = t.tier"}, 2, true},
+	"a snowflake":       {[]string{"b.id = a.owner", "b.id = t.tier"}, 3, true},
 	"a reader in it":    {[]string{"a.owner; ", "a.owner; " + ownedReader}, 0, false},
 	"the order of time": {[]string{"CREATE VIEW", "SET 'weir.order' = 'time'; CREATE VIEW"}, 0, false},
 }
