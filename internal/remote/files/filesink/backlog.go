@@ -40,20 +40,14 @@ type period struct {
 // rounds a quotient to fit a column. If t.Declared is true, a field without a column is left out and
 // logged. Otherwise its record is refused.
 func (s *Sink) newLayout(t *files.Target) *layout {
-	var leftOut func([]byte)
-	if t.Declared {
-		leftOut = s.noteLeftOut
-	}
 	if t.Format != files.Parquet {
 		return &layout{target: t}
 	}
-
-	columns := parquetfile.NewSchema(t.Fields, leftOut)
-	columns.Rounded = s.noteRounded
-	if t.CutsTimes {
-		columns.CutTimes()
+	o := parquetfile.Options{Rounded: s.noteRounded, CutsTimes: t.CutsTimes}
+	if t.Declared {
+		o.LeftOut = s.noteLeftOut
 	}
-	return &layout{target: t, schema: columns}
+	return &layout{target: t, schema: parquetfile.NewSchema(t.Fields, o)}
 }
 
 // loadPeriods sets s.periods, unless they are set. They do not change during an attempt. The last
@@ -114,9 +108,9 @@ func (w *writer) place(r *record.Record) (refusal error) {
 	routers := w.routersAt(r.Offset)
 	for i := range routers {
 		o := &routers[i]
-		dir, object, err := o.route(r)
+		row, err := o.route(r)
 		if err == nil {
-			w.add(dir, o.columns(), r.Offset, object)
+			w.add(row, o.columns(), r.Offset)
 			return nil
 		}
 		if o.layout == w.sink.current {

@@ -85,27 +85,21 @@ func (c *comparison) eachParquetRow(content io.Reader, visit func(row []byte) er
 // has none. A value of CSV can have line breaks, so a row may give several texts.
 func (c *comparison) expect(ctx context.Context, partition int32, from, to int64) error {
 	w := &writer{sink: c.sink, next: record.Position{Partition: partition}}
-	texters := map[*layout]func(dst, object []byte) ([]byte, error){}
-	var row []byte
-	return c.EachRecord(ctx, partition, from, to, func(r *record.Record) (err error) {
-		columns, dir, object := w.firstFit(r)
+	var text []byte
+	return c.EachRecord(ctx, partition, from, to, func(r *record.Record) error {
+		o, row := w.firstFit(r)
 		switch {
-		case columns == nil:
+		case o == nil:
 			return nil
-		case columns.schema != nil:
-			if texters[columns] == nil {
-				texters[columns] = columns.schema.NewTexter()
-			}
-			if row, err = texters[columns](row[:0], object); err != nil {
-				return err
-			}
-			return c.Expect(true, c.textOf(string(dir), row), r.Value)
-		case columns.target.Format == files.JSONL && bytes.ContainsAny(object, "\r\n"):
-			object = bytes.ReplaceAll(bytes.ReplaceAll(object, []byte("\r"), nil), []byte("\n"), nil)
+		case o.shredder != nil:
+			text = o.schema.AppendText(text[:0], o.shredder)
+			return c.Expect(true, c.textOf(string(row.dir), text), r.Value)
+		case o.target.Format == files.JSONL && bytes.ContainsAny(row.value, "\r\n"):
+			row.value = bytes.ReplaceAll(bytes.ReplaceAll(row.value, []byte("\r"), nil), []byte("\n"), nil)
 		}
 
-		for line := range bytes.SplitSeq(object, []byte("\n")) {
-			text := c.textOf(string(dir), line)
+		for line := range bytes.SplitSeq(row.value, []byte("\n")) {
+			text := c.textOf(string(row.dir), line)
 			if err := c.Expect(true, text, text); err != nil {
 				return err
 			}
@@ -114,13 +108,13 @@ func (c *comparison) expect(ctx context.Context, partition int32, from, to int64
 	})
 }
 
-// firstFit returns what place would add to the spool for r. The layout is nil if none fits.
-func (w *writer) firstFit(r *record.Record) (_ *layout, dir, object []byte) {
+// firstFit returns what place would add to the spool for r. The router is nil if none fits.
+func (w *writer) firstFit(r *record.Record) (*router, routed) {
 	routers := w.routersAt(r.Offset)
 	for i := range routers {
-		if dir, object, err := routers[i].route(r); err == nil {
-			return routers[i].layout, dir, object
+		if row, err := routers[i].route(r); err == nil {
+			return &routers[i], row
 		}
 	}
-	return nil, nil, nil
+	return nil, routed{}
 }

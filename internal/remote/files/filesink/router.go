@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/remote/files"
+	"github.com/weirstream/weir/internal/remote/files/parquetfile"
 	"github.com/weirstream/weir/record"
 )
 
@@ -26,6 +27,16 @@ type router struct {
 	dir, object []byte
 	// toRow is nil unless the format is CSV.
 	toRow files.RowEncoder
+	// shredder is nil unless the format is Parquet.
+	shredder *parquetfile.Shredder
+}
+
+// routed is a record on its way to the spool.
+type routed struct {
+	// value is a JSON object, a row of CSV or a packed row of Parquet.
+	dir, value []byte
+	// size is the length of value, or for Parquet that of the JSON object.
+	size int
 }
 
 func newRouter(l *layout) router {
@@ -37,25 +48,22 @@ func newRouter(l *layout) router {
 	if l.target.NewRowEncoder != nil {
 		o.toRow = l.target.NewRowEncoder(l.target.Fields)
 	}
+	if l.schema != nil {
+		o.shredder = l.schema.NewShredder()
+	}
 	return o
 }
 
-// route returns the directory and the JSON object or CSV row of r, or the reason to refuse r. Both
-// are valid until the next call.
-func (o *router) route(r *record.Record) (dir, object []byte, err error) {
-	object, err = lazyjson.Value(r.Value)
-	if err != nil || object[0] != '{' {
-		return nil, nil, errNotObject
-	}
-	object = replaceLoneSurrogates(object)
-	if len(o.target.InPath) > 0 {
-		object, err = o.withoutLevels(object)
-	}
-	if err == nil && o.schema != nil {
-		err = o.schema.Check(object)
-	}
+// route returns the directory and the value for r, or the reason to refuse r. Both are valid until the
+// next call.
+func (o *router) route(r *record.Record) (row routed, err error) {
+	row.value, err = o.objectOf(r.Value)
 	if err == nil && o.toRow != nil {
-		object, err = o.toRow(object)
+		row.value, err = o.toRow(row.value)
+	}
+	row.size = len(row.value)
+	if err == nil && o.shredder != nil {
+		row.value, err = o.shredder.Shred(row.value, nil)
 	}
 	if err == nil && o.partitioner != nil {
 		err = o.partitioner(r, o.values)
@@ -64,7 +72,25 @@ func (o *router) route(r *record.Record) (dir, object []byte, err error) {
 	for i := 0; err == nil && i < len(o.values); i++ {
 		o.dir, err = appendLevel(o.dir, o.target.PartitionBy[i], o.values[i])
 	}
-	return o.dir, object, err
+	row.dir = o.dir
+	return row, err
+}
+
+// objectOf returns the JSON object that a file gets for the value of a record.
+func (o *router) objectOf(value []byte) (object []byte, err error) {
+	if o.shredder != nil {
+		object, err = o.shredder.Validate(value)
+	} else {
+		object, err = lazyjson.Value(value)
+	}
+	if err != nil || object[0] != '{' {
+		return nil, errNotObject
+	}
+	object = replaceLoneSurrogates(object)
+	if len(o.target.InPath) > 0 {
+		return o.withoutLevels(object)
+	}
+	return object, nil
 }
 
 // withoutLevels returns object without the fields whose values are in the directory's name

@@ -27,11 +27,13 @@ type spool struct {
 	dirs []*spooledDir
 	// byName has the elements of dirs.
 	byName map[fileKey]*spooledDir
-	// end is the size of the file, and valueBytes that of all values.
+	// end is the size of the file, and valueBytes is what the values count toward files.roll.size.
 	end, valueBytes int64
 	// buffered counts the bytes of values that are not in the file yet. indexBytes estimates the
 	// memory of dirs, for maxIndexBytes.
 	buffered, indexBytes int
+	// spare is an empty buffer from the last spill, or nil.
+	spare []byte
 }
 
 // extent is a part of the file. It is zero for no chunk.
@@ -58,20 +60,21 @@ type spooledDir struct {
 
 // add buffers the value of the record at a Kafka offset, for the file with the given directory and
 // columns. It does no I/O. A new buffer begins with the link to the previous chunk.
-func (s *spool) add(dir []byte, columns *layout, offset int64, value []byte) {
-	d := s.byName[fileKey{string(dir), columns}]
+func (s *spool) add(row routed, columns *layout, offset int64) {
+	d := s.byName[fileKey{string(row.dir), columns}]
 	if d == nil {
-		d = &spooledDir{fileKey: fileKey{string(dir), columns}, firstOffset: offset}
+		d = &spooledDir{fileKey: fileKey{string(row.dir), columns}, firstOffset: offset}
 		s.dirs, s.byName[d.fileKey] = append(s.dirs, d), d
-		s.indexBytes += len(dir) + dirCost
+		s.indexBytes += len(row.dir) + dirCost
 	}
 	if d.buffer == nil {
-		d.buffer = binary.BigEndian.AppendUint64(nil, uint64(d.last.at))
+		d.buffer, s.spare = binary.BigEndian.AppendUint64(s.spare, uint64(d.last.at)), nil
 		d.buffer = binary.BigEndian.AppendUint64(d.buffer, uint64(d.last.size))
 	}
-	d.buffer = append(binary.BigEndian.AppendUint32(d.buffer, uint32(len(value))), value...)
-	s.buffered += lengthBytes + len(value)
-	s.valueBytes += int64(len(value))
+	d.buffer = append(binary.BigEndian.AppendUint32(d.buffer, uint32(len(row.value))), row.value...)
+	s.buffered += lengthBytes + len(row.value)
+	// A packed row of many short numbers is far larger than its JSON, and must not fill the disk.
+	s.valueBytes += int64(max(row.size, len(row.value)/2))
 }
 
 // full reports whether a roll is due, because the values have reached size bytes or because there
@@ -86,6 +89,9 @@ func (s *spool) spill() error {
 		}
 		if _, err := s.file.WriteAt(d.buffer, s.end); err != nil {
 			return err
+		}
+		if size := cap(d.buffer); size > cap(s.spare) && size <= 2*spillBytes {
+			s.spare = d.buffer[:0]
 		}
 		d.last, d.buffer = extent{s.end, int64(len(d.buffer))}, nil
 		s.end += d.last.size

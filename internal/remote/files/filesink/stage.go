@@ -15,7 +15,7 @@ import (
 
 // encoder writes the values of a spool in the format of a file.
 type encoder interface {
-	Add(object []byte) error
+	Add(value []byte) error
 	Close() error
 }
 

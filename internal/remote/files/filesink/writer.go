@@ -161,18 +161,19 @@ func (w *writer) take(r *record.Record, undecodable error) error {
 
 // add puts a value into the spool. The first value after a roll starts the timer of the next roll,
 // and holds the cursor at its offset until then.
-func (w *writer) add(dir []byte, columns *layout, offset int64, object []byte) {
+func (w *writer) add(row routed, columns *layout, offset int64) {
 	if w.empty() {
 		w.due = w.sink.now().Add(w.sink.Target.RollEvery)
 		// This can move the cursor back: after --accept-loss, the topic may be read from an offset
 		// below the stored one.
 		w.durable.Offset = offset
 	}
-	w.spool.add(dir, columns, offset, object)
+	w.spool.add(row, columns, offset)
 }
 
 func (w *writer) reject(r *record.Record, cause error) {
-	w.add([]byte(rejectsDir), nil, r.Offset, rejection(w.next, r, cause))
+	line := rejection(w.next, r, cause)
+	w.add(routed{[]byte(rejectsDir), line, len(line)}, nil, r.Offset)
 	w.sink.rejecting.Warn(w.sink.Logger, "a refused record goes to "+rejectsDir,
 		"topic", w.next.Topic, "partition", w.next.Partition, "offset", r.Offset, "error", cause)
 }

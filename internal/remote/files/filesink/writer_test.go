@@ -162,6 +162,18 @@ func TestSpilledRecordsKeepTheirOrder(t *testing.T) {
 	r.want(want)
 }
 
+func TestPackedRowsDoNotFillTheDisk(t *testing.T) {
+	const job, size = "map: {a: '[i]'}", 1 << 20
+	r := changedRig(t, job, job, nil)
+	value := `{"a":[` + strings.Repeat("1,", 1000) + `1]}`
+	for r.spool == nil || !r.spool.full(size) {
+		must(t, r.put("", value))
+	}
+	if got := r.spool.end + int64(r.spool.buffered); got > 2*size+spillBytes {
+		t.Errorf("the spool has %d bytes", got)
+	}
+}
+
 func TestMemoryIsBoundedWithManyDirectories(t *testing.T) {
 	heap := func() int64 {
 		var m runtime.MemStats

@@ -26,19 +26,22 @@ type redirect struct{ io.Writer }
 // they are. Its option to skip them leaves empty bounds in the page index, by which readers would
 // skip rows. So Close catches the end of the file in a buffer, and replaces the footer there by one
 // without the long bounds.
-func (w *File) Close() error {
-	if err := w.Flush(); err != nil {
+func (w *Writer) Close() error {
+	if err := w.writeBatch(); err != nil {
+		return err
+	}
+	if err := w.file.Flush(); err != nil {
 		return err
 	}
 
 	var tail bytes.Buffer
 	to := w.out.Writer
 	w.out.Writer = &tail
-	if err := w.GenericWriter.Close(); err != nil {
+	if err := w.file.Close(); err != nil {
 		return err
 	}
 
-	metadata := w.File().Metadata()
+	metadata := w.Metadata()
 	dropLongBounds(metadata)
 	footer, err := thrift.Marshal(new(thrift.CompactProtocol), metadata)
 	if err != nil {
@@ -52,6 +55,9 @@ func (w *File) Close() error {
 	_, err = to.Write(append(end, magic...))
 	return err
 }
+
+// Metadata returns the footer of the completed file.
+func (w *Writer) Metadata() *format.FileMetaData { return w.file.File().Metadata() }
 
 // dropLongBounds removes the minimum and the maximum of a column if one of them exceeds
 // maxBoundBytes. It does not shorten them, because some readers take them for actual values.

@@ -3,28 +3,21 @@ package parquetfile
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/parquet-go/parquet-go"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
-	"github.com/weirstream/weir/internal/formats/schema"
-	"github.com/weirstream/weir/internal/report/clip"
-	"github.com/weirstream/weir/internal/report/redact"
 )
 
-const (
-	// maxValues limits the values of one row, including those in lists and the nulls.
-	maxValues = 1 << 18
-	// maxShownName is the number of bytes of an unknown field's name that an error shows.
-	maxShownName = 64
-)
+// maxValues limits the values of one row, including those in lists and the nulls.
+const maxValues = 1 << 18
 
 var (
 	errNotObject   = errors.New("the value is not an object")
 	errNotList     = errors.New("the value is not a list")
+	errRequired    = errors.New("the value is null or missing, but the table's column is required")
 	errRepeatedKey = errors.New("the map has a key twice")
-	errTooLarge    = fmt.Errorf("the record has more than %d values; give the field the type any in files.fields",
-		maxValues)
 )
 
 // levels is the place of a value in Parquet's encoding of nested data.
@@ -37,102 +30,134 @@ type levels struct {
 	depth int
 }
 
-// shredder splits one JSON object into the values of the columns. Parquet calls this shredding. Each
+// Shredder splits JSON objects into the values of the columns. Parquet calls this shredding. Each
 // value gets its levels, from which a reader rebuilds the nesting.
-type shredder struct {
-	schema *Schema
-	// columns is nil if the values are only checked.
-	columns [][]parquet.Value
-	// values counts the values of the row so far, for maxValues.
-	values int
+//
+// A Shredder belongs to one goroutine at a time. Its results are valid until the next call of Shred.
+type Shredder struct {
+	policy Policy
+	root   *node
+	kinds  []parquet.Kind
+	row    packer
+	// plain and keyJSON are buffers for one value.
+	plain, keyJSON []byte
 }
 
-// Check returns an error unless a valid JSON object, without space around it, fits the columns.
-func (s *Schema) Check(object []byte) error {
-	return (&shredder{schema: s}).record(s.root, object, levels{})
+// node is a Node with the memory that one Shredder needs for it.
+type node struct {
+	Node
+	children []*node
+	// members is nil unless the node is a record.
+	members *members
+	keys    keySet
 }
 
-func (s *shredder) put(column int, v parquet.Value, at levels) {
-	s.values++
-	if s.columns != nil {
-		s.columns[column] = append(s.columns[column], v.Level(at.repetition, at.definition, column))
+// NewShredder returns a Shredder for the rows that the record root describes.
+func NewShredder(root *Node, policy Policy) *Shredder {
+	s := &Shredder{policy: policy, kinds: make([]parquet.Kind, root.End), row: packer{latest: make([]extent, root.End)}}
+	s.root = s.newNode(root)
+	return s
+}
+
+func (s *Shredder) newNode(described *Node) *node {
+	n := &node{Node: *described}
+	for _, child := range n.Children {
+		n.children = append(n.children, s.newNode(child))
 	}
-}
-
-// putNulls adds a null to each column below n. Parquet needs an entry in each column also for a null
-// or empty record, list or map.
-func (s *shredder) putNulls(n *node, at levels) {
-	for column := n.first; column < n.end; column++ {
-		s.put(column, parquet.Value{}, at)
+	if n.Shape == Record {
+		n.members = newMembers(described)
+	} else if n.Shape == Leaf {
+		s.kinds[n.First] = n.Kind
 	}
+	return n
 }
 
-// value adds the JSON value of n, which is nil for a missing field. parent has the levels of the
-// enclosing value. Every node is optional, so a value that is present raises the definition level.
-func (s *shredder) value(n *node, value []byte, parent levels) error {
-	at := parent
-	at.definition++
-	switch {
-	case s.values >= maxValues:
-		return errTooLarge
-	case value == nil || value[0] == 'n':
-		s.putNulls(n, parent)
-		return nil
-	case n.leaf != nil:
-		v, ok := s.parseLeaf(n, value)
-		if !ok {
-			return fmt.Errorf("the value does not fit the type %s; set another type in files.fields", n.leaf.name)
+// Validate has the results of lazyjson.Value. If the next call of Shred gets the result, unchanged,
+// it needs no scan of its own.
+func (s *Shredder) Validate(text []byte) ([]byte, error) {
+	if _, _, ok := s.root.members.lister.List(text); ok {
+		return text, nil
+	}
+	return lazyjson.Value(text)
+}
+
+// Shred returns the packed row for valid JSON without space around it, or the reason why that does
+// not fit the columns. substitutes may have the JSON for each child of the root that is null or missing.
+func (s *Shredder) Shred(object []byte, substitutes [][]byte) ([]byte, error) {
+	s.row.reset()
+	err := s.record(s.root, object, substitutes, levels{})
+	return s.row.packed, err
+}
+
+// Value returns the value that the last row has in a column outside of lists and maps.
+func (s *Shredder) Value(column int) parquet.Value {
+	if plain := s.row.last(column); plain != nil {
+		return s.kinds[column].Value(plain)
+	}
+	return parquet.Value{}
+}
+
+// Values returns all values of the last row, in the order of the columns.
+func (s *Shredder) Values() parquet.Row {
+	columns := make([][]parquet.Value, len(s.kinds))
+	unpack(columns, s.kinds, s.row.packed)
+	return slices.Concat(columns...)
+}
+
+func isNull(value []byte) bool { return value == nil || value[0] == 'n' }
+
+// value adds the JSON of n, which is nil for a missing field. at has the levels of the enclosing value.
+func (s *Shredder) value(n *node, value []byte, form lazyjson.Form, at levels) error {
+	if s.row.values >= maxValues {
+		return fmt.Errorf("the record has more than %d values%s", maxValues, s.policy.TooLargeHint)
+	}
+	if isNull(value) && (value != nil || n.Default == nil) {
+		if n.Required {
+			return errRequired
 		}
-		s.put(n.first, v, at)
+		s.row.putNulls(n.First, n.End, at)
 		return nil
-	case n.kind == schema.Record:
-		return s.record(n, value, at)
 	}
-	return s.repeated(n, value, at)
+	if !n.Required {
+		at.definition++
+	}
+
+	switch {
+	case n.Shape == Record:
+		return s.record(n, value, nil, at)
+	case n.Shape != Leaf:
+		return s.repeated(n, value, at)
+	case value == nil:
+		s.row.put(n.First, n.Default, at)
+	case n.IsText && form == lazyjson.PlainString:
+		s.row.put(n.First, value[1:len(value)-1], at)
+	default:
+		plain, fits := n.Parse(s.plain[:0], value)
+		if !fits {
+			return n.Misfit
+		}
+		s.plain = plain
+		s.row.put(n.First, plain, at)
+	}
+	return nil
 }
 
-// parseLeaf converts the value of a column, and reports whether it fits. In a column of quotients, a
-// value that does not fit is rounded and tried again.
-func (s *shredder) parseLeaf(n *node, value []byte) (parquet.Value, bool) {
-	v, fits := n.leaf.parse(value)
-	if fits || !n.rounds {
-		return v, fits
-	}
-
-	v, fits = n.leaf.parse(roundDecimal(value, n.scale))
-	if fits && s.schema.Rounded != nil {
-		s.schema.Rounded(n.name, n.scale)
-	}
-	return v, fits
-}
-
-// record adds the members of an object in the order of the columns. A missing member is null. A
-// member without a column is ignored if it is null. Otherwise it is passed to Schema.leftOut, or is
-// an error if that is nil.
-func (s *shredder) record(n *node, object []byte, at levels) error {
+// record adds the members of an object in the order of the columns.
+func (s *Shredder) record(n *node, object []byte, substitutes [][]byte, at levels) error {
 	if object[0] != '{' {
 		return errNotObject
 	}
-	found := make([][]byte, len(n.children))
-	err := lazyjson.Members(object, func(name, value []byte) error {
-		switch i, known := n.byName[string(name)]; {
-		case known:
-			found[i] = value
-		case value[0] == 'n':
-		case s.schema.leftOut == nil:
-			field := redact.Wrap(fmt.Errorf("%q", clip.Middle(string(name), maxShownName)))
-			return fmt.Errorf("the field %w has no column; add it to files.fields", field)
-		default:
-			s.schema.leftOut(name)
-		}
-		return nil
-	})
-	if err != nil {
+	defer n.members.forget()
+	if err := n.members.find(object, &s.policy); err != nil {
 		return err
 	}
 	for i, child := range n.children {
-		if err := s.value(child, found[i], at); err != nil {
-			return fmt.Errorf("field %s: %w", child.name, err)
+		m := &n.members.found[i]
+		if i < len(substitutes) && substitutes[i] != nil && isNull(m.value) {
+			*m = member{value: substitutes[i]}
+		}
+		if err := s.value(child, m.value, m.form, at); err != nil {
+			return fmt.Errorf("%s %s: %w", s.policy.Noun, child.Name, err)
 		}
 	}
 	return nil
@@ -141,34 +166,48 @@ func (s *shredder) record(n *node, object []byte, at levels) error {
 // repeated adds a list or a map. Its first element keeps the repetition level of the enclosing
 // value, and each further one has the depth of this list. An empty list or map adds nulls, at a
 // definition level that tells it from a null one.
-func (s *shredder) repeated(n *node, value []byte, at levels) (err error) {
-	next, before := levels{at.repetition, at.definition + 1, at.depth + 1}, s.values
+func (s *Shredder) repeated(n *node, value []byte, at levels) (err error) {
+	next, before := levels{at.repetition, at.definition + 1, at.depth + 1}, s.row.values
 	element := func(value []byte) error {
-		err := s.value(n.children[0], value, next)
+		err := s.value(n.children[len(n.children)-1], value, lazyjson.Unknown, next)
 		next.repetition = next.depth
 		return err
 	}
 	switch {
-	case n.kind == schema.List && value[0] != '[':
+	case n.Shape == List && value[0] != '[':
 		return errNotList
-	case n.kind == schema.List:
+	case n.Shape == List:
 		err = lazyjson.Elements(value, element)
 	case value[0] != '{':
 		return errNotObject
 	default:
-		seen := map[string]bool{} // a repeated key would make some readers refuse the whole file
+		n.keys.reset()
 		err = lazyjson.Members(value, func(name, value []byte) error {
-			key := string(name)
-			if seen[key] {
-				return errRepeatedKey
+			if err := s.key(n, name, next); err != nil {
+				return err
 			}
-			seen[key] = true
-			s.put(n.first, parquet.ByteArrayValue([]byte(key)), next)
 			return element(value)
 		})
 	}
-	if s.values == before {
-		s.putNulls(n, at)
+	if s.row.values == before {
+		s.row.putNulls(n.First, n.End, at)
 	}
 	return err
+}
+
+// key adds a key of the map n. A repeated key would make some readers refuse the whole file.
+func (s *Shredder) key(n *node, name []byte, at levels) error {
+	keys := n.children[0]
+	if keys.IsText {
+		s.row.put(keys.First, name, at)
+	} else {
+		s.keyJSON = keys.FromText(s.keyJSON[:0], name)
+		if err := s.value(keys, s.keyJSON, lazyjson.Unknown, at); err != nil {
+			return err
+		}
+	}
+	if !n.keys.add(s.row.last(keys.First)) {
+		return errRepeatedKey
+	}
+	return nil
 }

@@ -57,19 +57,9 @@ func namesOf(s *parquet.Schema) (names []string) {
 	return names
 }
 
-// NewTexter returns a function that appends the text of the row for an object, which Check has accepted.
-// The function belongs to one goroutine.
-func (s *Schema) NewTexter() func(dst, object []byte) ([]byte, error) {
-	names, parts := namesOf(s.file), shredder{schema: s, columns: make([][]parquet.Value, s.root.end)}
-	var row parquet.Row
-	return func(dst, object []byte) ([]byte, error) {
-		err := parts.record(s.root, object, levels{})
-		row, parts.values = row[:0], 0
-		for i, values := range parts.columns {
-			row, parts.columns[i] = append(row, values...), values[:0]
-		}
-		return AppendText(dst, names, row), err
-	}
+// AppendText appends the text of the last row of a Shredder for s.
+func (s *Schema) AppendText(dst []byte, of *Shredder) []byte {
+	return AppendText(dst, s.names, of.Values())
 }
 
 // EachText visits the text of each row in a file, which is valid during the call.

@@ -9,7 +9,6 @@ import (
 
 	"github.com/parquet-go/parquet-go"
 
-	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/report/redact"
 )
@@ -31,7 +30,7 @@ func allTypes() *Schema {
 		field("d", of(schema.Date, 0, 0)), field("t", of(schema.Time, 0, 3)), field("id", of(schema.UUID, 0, 0)),
 		field("raw", of(schema.Bytes, 0, 0)), field("j", of(schema.Any, 0, 0)),
 		field("items", many(schema.List, item)), field("m", many(schema.Map, many(schema.List, number))),
-	}, nil)
+	}, Options{})
 }
 
 var samples = []string{
@@ -47,13 +46,17 @@ var samples = []string{
 func write(t *testing.T, objects ...string) (content []byte, file *parquet.File) {
 	t.Helper()
 	var out bytes.Buffer
-	w := allTypes().NewWriter(&out)
+	s := allTypes()
+	shredder, w := s.NewShredder(), s.NewWriter(&out)
 	for _, o := range objects {
-		object := []byte(o)
-		if err := w.Add(object); err != nil {
+		row, err := shredder.Shred([]byte(o), nil)
+		if err != nil {
 			t.Fatal(err)
 		}
-		clear(object) // the caller may use the memory again
+		if err := w.Add(row); err != nil {
+			t.Fatal(err)
+		}
+		clear(row) // the caller may use the memory again
 	}
 	if err := w.Close(); err != nil {
 		t.Fatal(err)
@@ -85,7 +88,7 @@ func TestValuesThatDoNotFit(t *testing.T) {
 		{`{"m":{"a":[],"a":[]}}`, "twice"},
 		{`{"m":{"a":[` + strings.Repeat("0,", maxValues) + `0]}}`, "more than"},
 	} {
-		err := allTypes().Check([]byte(c[0]))
+		_, err := allTypes().NewShredder().Shred([]byte(c[0]), nil)
 		if err == nil || !strings.Contains(err.Error(), c[1]) || strings.Contains(redact.Error(err), "HUSH") {
 			t.Errorf("%.50s: got %v, want %q", c[0], err, c[1])
 		}
@@ -109,9 +112,13 @@ func FuzzACheckedObjectIsWritten(f *testing.F) {
 	for _, s := range samples {
 		f.Add([]byte(s))
 	}
-	s := allTypes()
+	s := allTypes().NewShredder()
 	f.Fuzz(func(t *testing.T, text []byte) {
-		if object, err := lazyjson.Value(text); err == nil && s.Check(object) == nil {
+		object, err := s.Validate(text)
+		if err != nil {
+			return
+		}
+		if _, err := s.Shred(object, nil); err == nil {
 			write(t, string(object), samples[0])
 		}
 	})
@@ -123,27 +130,5 @@ func TestLongValuesAreNoStatistics(t *testing.T) {
 	number, text := columns[0].MetaData.Statistics, columns[1].MetaData.Statistics
 	if len(number.MaxValue) != 8 || text.MinValue != nil || text.MaxValue != nil {
 		t.Errorf("the statistics are %+v and %+v", number, text)
-	}
-}
-
-func TestAQuotientIsRounded(t *testing.T) {
-	quotient := &schema.Type{Kind: schema.Decimal, Precision: 4, Scale: 2, Quotient: true}
-	s := shredder{schema: NewSchema([]schema.Field{{Name: "q", Type: quotient}}, nil)}
-	column := s.schema.root.children[0]
-	reported := ""
-	s.schema.Rounded = func(name string, _ int) { reported += name }
-
-	for text, want := range map[string]int64{"1.3333": 133, "-0.6667": -67, `"0.125"`: 13, "-1e-9": 0, "7": 700} {
-		if got, ok := s.parseLeaf(column, []byte(text)); !ok || got.Int64() != want {
-			t.Errorf("%s becomes %v, want %d", text, got, want)
-		}
-	}
-	for _, text := range []string{"99.999", `"1/3"`, "1e-999999999", "true"} {
-		if _, ok := s.parseLeaf(column, []byte(text)); ok {
-			t.Errorf("%s is accepted", text)
-		}
-	}
-	if reported != "qqqq" {
-		t.Errorf("the reported columns are %q, want one for each rounded value", reported)
 	}
 }

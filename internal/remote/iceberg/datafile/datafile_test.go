@@ -11,6 +11,8 @@ import (
 
 	ice "github.com/apache/iceberg-go"
 	"github.com/parquet-go/parquet-go"
+
+	"github.com/weirstream/weir/internal/remote/files/parquetfile"
 )
 
 func layoutOf(t *testing.T, fields string) *Layout {
@@ -44,7 +46,7 @@ func write(t *testing.T, l *Layout, properties map[string]string, rows ...parque
 	w := l.NewWriter(properties)
 	w.Begin(&content)
 	for _, row := range rows {
-		if err := w.Add(l.Unpack(nil, Pack(nil, row))); err != nil {
+		if err := w.Add(parquetfile.Pack(nil, row)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -109,7 +111,7 @@ func TestAnOldFileIsReadInTheNewSchema(t *testing.T) {
 func TestAFileWithAnOmittedColumnIsNotCopied(t *testing.T) {
 	id := column(1, "id", "int", true)
 	file, _ := write(t, layoutOf(t, id+","+column(2, "doc", "binary", true)), nil,
-		parquet.Row{parquet.Int32Value(7), parquet.ByteArrayValue([]byte("x")).Level(0, 0, 1)})
+		parquet.Row{parquet.Int32Value(7).Level(0, 0, 0), parquet.ByteArrayValue([]byte("x")).Level(0, 0, 1)})
 	if _, err := read(layoutOf(t, id+","+column(2, "doc", "geometry", false)), file); !errors.Is(err, ErrForeign) {
 		t.Errorf("got %v", err)
 	}

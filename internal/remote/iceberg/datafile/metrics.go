@@ -53,9 +53,9 @@ func (m *metrics) add(values []parquet.Value) {
 	if m.mode == noMetrics {
 		return
 	}
-	compare, low, high := m.leaf.comparison(), m.low, m.high
-	for _, v := range values {
-		switch {
+	compare, low, high := m.leaf.comparison(), &m.low, &m.high
+	for i := range values {
+		switch v := &values[i]; {
 		case v.IsNull():
 			m.nulls++
 		case m.leaf.Kind == parquet.Double && math.IsNaN(v.Double()),
@@ -72,24 +72,24 @@ func (m *metrics) add(values []parquet.Value) {
 	m.low, m.high = low.Clone(), high.Clone()
 }
 
-// comparison returns the order of the leaf's values in Iceberg.
-func (l *Leaf) comparison() func(a, b parquet.Value) int {
+// comparison returns the order of the leaf's values in Iceberg. Copying them would be slow.
+func (l *Leaf) comparison() func(a, b *parquet.Value) int {
 	switch {
 	case l.Kind == parquet.Int32:
-		return func(a, b parquet.Value) int { return cmp.Compare(a.Int32(), b.Int32()) }
+		return func(a, b *parquet.Value) int { return cmp.Compare(a.Int32(), b.Int32()) }
 	case l.Kind == parquet.Int64, l.Kind == parquet.Boolean:
-		return func(a, b parquet.Value) int { return cmp.Compare(a.Int64(), b.Int64()) }
+		return func(a, b *parquet.Value) int { return cmp.Compare(a.Int64(), b.Int64()) }
 	case l.Kind == parquet.Float:
-		return func(a, b parquet.Value) int { return compareFloats(float64(a.Float()), float64(b.Float())) }
+		return func(a, b *parquet.Value) int { return compareFloats(float64(a.Float()), float64(b.Float())) }
 	case l.Kind == parquet.Double:
-		return func(a, b parquet.Value) int { return compareFloats(a.Double(), b.Double()) }
+		return func(a, b *parquet.Value) int { return compareFloats(a.Double(), b.Double()) }
 	case l.isDecimal():
-		return func(a, b parquet.Value) int {
+		return func(a, b *parquet.Value) int {
 			x, y := a.ByteArray(), b.ByteArray()
 			return cmp.Or(cmp.Compare(int8(x[0]), int8(y[0])), bytes.Compare(x, y))
 		}
 	}
-	return func(a, b parquet.Value) int { return bytes.Compare(a.ByteArray(), b.ByteArray()) }
+	return func(a, b *parquet.Value) int { return bytes.Compare(a.ByteArray(), b.ByteArray()) }
 }
 
 // compareFloats puts -0 before 0.

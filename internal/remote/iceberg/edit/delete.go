@@ -105,9 +105,8 @@ func (e *Edit) deletePositions(
 	case e.positions == nil:
 		e.positions = deletes.Layout()
 	}
-	return e.addParquet(ctx, e.positions, data.Partition, data.Location, func(add func(parquet.Row) error) error {
-		return deletes.Rows(data.Location, all, add)
-	})
+	rows := packing(func(add func(parquet.Row) error) error { return deletes.Rows(data.Location, all, add) })
+	return e.addParquet(ctx, e.positions, data.Partition, data.Location, rows)
 }
 
 // replaceByCopy replaces data by a file without the deleted rows.

@@ -13,6 +13,7 @@ import (
 	"github.com/parquet-go/parquet-go"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/weirstream/weir/internal/remote/files/parquetfile"
 	"github.com/weirstream/weir/internal/remote/iceberg/datafile"
 	"github.com/weirstream/weir/internal/remote/iceberg/keyindex"
 	"github.com/weirstream/weir/internal/remote/iceberg/table"
@@ -69,8 +70,19 @@ func (w *Workspace) Run(
 	return e.change, err
 }
 
-// Rows calls add with some rows, in order.
-type Rows func(add func(parquet.Row) error) error
+// Rows calls add with some packed rows, in order.
+type Rows func(add func(packed []byte) error) error
+
+// packing returns the Rows for a source of rows that are not packed.
+func packing(rows func(add func(parquet.Row) error) error) Rows {
+	return func(add func([]byte) error) error {
+		var packed []byte
+		return rows(func(row parquet.Row) error {
+			packed = parquetfile.Pack(packed[:0], row)
+			return add(packed)
+		})
+	}
+}
 
 // AddData adds a data file to a partition, unless there are no rows.
 func (e *Edit) AddData(ctx context.Context, layout *datafile.Layout, p *table.Partition, rows Rows) error {
@@ -107,7 +119,7 @@ func (e *Edit) encode(
 	}
 	w, added := e.writers[layout], 0
 	w.Begin(f)
-	err := rows(func(row parquet.Row) error {
+	err := rows(func(row []byte) error {
 		const checkEvery = 4096
 		added++
 		if added%checkEvery == 1 && ctx.Err() != nil {

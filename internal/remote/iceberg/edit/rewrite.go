@@ -45,7 +45,7 @@ func (e *Edit) Merge(ctx context.Context, c *table.Contents, files []*table.File
 }
 
 // addCopy adds a data file with the results of copyRows.
-func (e *Edit) addCopy(ctx context.Context, p *table.Partition, rows Rows) (err error) {
+func (e *Edit) addCopy(ctx context.Context, p *table.Partition, rows func(func(parquet.Row) error) error) (err error) {
 	if e.copies == nil {
 		columns := e.table.Schema.Fields()
 		if e.table.Version >= 3 {
@@ -57,7 +57,7 @@ func (e *Edit) addCopy(ctx context.Context, p *table.Partition, rows Rows) (err 
 			return err
 		}
 	}
-	return e.AddData(ctx, e.copies, p, rows)
+	return e.AddData(ctx, e.copies, p, packing(rows))
 }
 
 // copyRows calls add with the rows of data that are not deleted, in the table's current schema.

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	ice "github.com/apache/iceberg-go"
-	"github.com/parquet-go/parquet-go"
 
 	"github.com/weirstream/weir/internal/contracts/consent"
 	"github.com/weirstream/weir/internal/remote/destination"
@@ -173,7 +172,6 @@ func (r *run) try(ctx context.Context, t *table.Table) (err error) {
 
 // stage writes one data file for each partition in the spool.
 func (r *run) stage(ctx context.Context, t *table.Table, e *edit.Edit) error {
-	var row parquet.Row
 	for _, g := range r.spool.Groups() {
 		if g.Name == rejectsGroup {
 			if err := r.storeRejects(ctx, t, g); err != nil {
@@ -186,12 +184,7 @@ func (r *run) stage(ctx context.Context, t *table.Table, e *edit.Edit) error {
 			return err
 		}
 		p := &table.Partition{SpecID: r.format.specID, Values: values}
-		err = e.AddData(ctx, r.format.layout, p, func(add func(parquet.Row) error) error {
-			return r.spool.Each(g, func(packed []byte) error {
-				row = r.format.layout.Unpack(row[:0], packed)
-				return add(row)
-			})
-		})
+		err = e.AddData(ctx, r.format.layout, p, func(add func([]byte) error) error { return r.spool.Each(g, add) })
 		if err != nil {
 			return err
 		}

@@ -106,13 +106,12 @@ func (s *Sink) addRows(ctx context.Context, c *readback.Comparison, t *table.Tab
 	if layout, err = datafile.NewLayout(all); err != nil {
 		return err
 	}
-	shredder, names := shred.New(layout, s.Target), s.namesOfOwnLeaves(layout)
+	shredder, names := shred.New(layout, s.Target, func([]byte) {}), s.namesOfOwnLeaves(layout)
 	return c.EachBefore(ctx, t.Offsets.Next, func(r *record.Record) error {
-		row, refusal := shredder.Row(r.Value)
-		if refusal != nil { // the record is among the rejects
+		if _, refusal := shredder.Row(r.Value); refusal != nil { // the record is among the rejects
 			return nil //nolint:nilerr // it has no row
 		}
-		text = parquetfile.AppendText(text[:0], names, row)
+		text = parquetfile.AppendText(text[:0], names, shredder.Values())
 		return c.Expect(r.Offset >= c.Since(r.Partition), text, r.Value)
 	})
 }

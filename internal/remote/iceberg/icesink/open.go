@@ -142,8 +142,7 @@ func (s *Sink) adopt(ctx context.Context, t *table.Table) (*format, error) {
 	if f.partitioner, err = partition.New(spec, f.layout); err != nil {
 		return nil, err
 	}
-	f.shredder = shred.New(f.layout, s.Target)
-	f.shredder.LeftOut = s.noteLeftOut
+	f.shredder = shred.New(f.layout, s.Target, s.noteLeftOut)
 
 	if s.workspace.Index == nil {
 		return f, nil

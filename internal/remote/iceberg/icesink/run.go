@@ -8,7 +8,6 @@ import (
 	"github.com/weirstream/weir/internal/contracts/consent"
 	"github.com/weirstream/weir/internal/contracts/deletion"
 	"github.com/weirstream/weir/internal/remote/destination"
-	"github.com/weirstream/weir/internal/remote/iceberg/datafile"
 	"github.com/weirstream/weir/internal/remote/iceberg/keyindex"
 	"github.com/weirstream/weir/internal/remote/iceberg/spool"
 	"github.com/weirstream/weir/internal/remote/iceberg/table"
@@ -35,7 +34,6 @@ type run struct {
 	// format is that of the rows in spool, which is nil until a record arrives after a commit.
 	format *format
 	spool  *spool.Spool
-	packed []byte
 
 	// due is the time of the next commit, and committed is that of the last one.
 	due, committed time.Time
@@ -177,11 +175,10 @@ func (r *run) add(change *record.Record) error {
 	if err != nil {
 		return err
 	}
-	r.packed = datafile.Pack(r.packed[:0], row)
 	if index == nil {
-		r.spool.Append(group, r.packed)
+		r.spool.Append(group, row)
 	} else {
-		r.spool.Upsert(hash, group, r.packed)
+		r.spool.Upsert(hash, group, row)
 	}
 	return nil
 }

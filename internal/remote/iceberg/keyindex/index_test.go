@@ -10,6 +10,8 @@ import (
 
 	ice "github.com/apache/iceberg-go"
 	"github.com/parquet-go/parquet-go"
+
+	"github.com/weirstream/weir/internal/remote/files/parquetfile"
 )
 
 // The file has two runs. Key 7 fills several blocks, as in an adopted table with duplicates.
@@ -28,7 +30,7 @@ func TestFindAgreesWithAScan(t *testing.T) {
 		if i%300 == 0 {
 			ids[i] = 7
 		}
-		if err := w.Add(parquet.Row{parquet.Int64Value(ids[i]).Level(0, 0, 0)}); err != nil {
+		if err := w.Add(parquetfile.Pack(nil, parquet.Row{parquet.Int64Value(ids[i]).Level(0, 0, 0)})); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -12,12 +12,21 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/fixedwidth"
 	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/remote/files/parquetfile"
 )
 
 // The key columns come from a record's Kafka key, because a tombstone has no value. The forms of a
 // key are those that a database takes: plain text, a binary number, a JSON list or a JSON object.
 
 var errNotParts = errors.New("the key has other parts")
+
+type keyColumn struct {
+	*parquetfile.Node
+	// place is the column's index among those of the table.
+	place int
+	// plain is the memory of the column's value.
+	plain []byte
+}
 
 // Key returns the values of the key columns for the key of a record.
 func (s *Shredder) Key(key []byte) (parquet.Row, error) {
@@ -28,15 +37,17 @@ func (s *Shredder) Key(key []byte) (parquet.Row, error) {
 		return nil, err
 	}
 	s.keyValues = s.keyValues[:0]
-	for i, n := range s.key {
-		if isNull(s.keyParts[i]) {
+	for i, part := range s.keyParts {
+		n := &s.key[i]
+		if part == nil || part[0] == 'n' {
 			return nil, fmt.Errorf("key column %s: this part of the record's key is null or missing", n.Name)
 		}
-		v, err := n.convert(s.keyParts[i])
-		if err != nil {
-			return nil, fmt.Errorf("key column %s: %w", n.Name, err)
+		plain, fits := n.Parse(n.plain[:0], part)
+		if !fits {
+			return nil, fmt.Errorf("key column %s: %w", n.Name, n.Misfit)
 		}
-		s.keyValues = append(s.keyValues, v)
+		n.plain, s.substitutes[n.place] = plain, part
+		s.keyValues = append(s.keyValues, n.Kind.Value(plain))
 	}
 	return s.keyValues, nil
 }
@@ -63,7 +74,7 @@ func (s *Shredder) split(key []byte) (err error) {
 	if !s.target.TextKey && bytes.HasPrefix(key, []byte("{")) && s.splitJSON(key) == nil && s.keyParts[0] != nil {
 		return nil
 	}
-	s.keyText = s.key[0].fromText(s.keyText[:0], key)
+	s.keyText = s.key[0].FromText(s.keyText[:0], key)
 	s.keyParts = append(s.keyParts[:0], s.keyText)
 	return nil
 }
@@ -98,7 +109,7 @@ func (s *Shredder) splitObject(object []byte) error {
 	s.keyParts = slices.Grow(s.keyParts[:0], len(s.key))[:len(s.key)]
 	clear(s.keyParts)
 	return lazyjson.Members(object, func(name, value []byte) error {
-		i := slices.IndexFunc(s.key, func(n *node) bool { return n.field == string(name) })
+		i := slices.Index(s.target.Key, string(name))
 		if i < 0 || s.keyParts[i] != nil {
 			return errNotParts
 		}
@@ -114,15 +125,6 @@ func (s *Shredder) splitEnvelope(object []byte) error {
 		return errNotParts
 	}
 	return s.splitObject(members[1])
-}
-
-// fillKey gives the key columns that the value lacks their parts of the key.
-func (s *Shredder) fillKey() {
-	for i, n := range s.key {
-		if at := s.root.byName[n.field]; isNull(s.root.found[at]) {
-			s.root.found[at] = s.keyParts[i]
-		}
-	}
 }
 
 // checkKey refuses a row whose key columns differ from the record's key. No tombstone would find

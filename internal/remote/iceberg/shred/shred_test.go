@@ -10,6 +10,7 @@ import (
 	"github.com/parquet-go/parquet-go"
 
 	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/remote/files/parquetfile"
 	"github.com/weirstream/weir/internal/remote/iceberg"
 	"github.com/weirstream/weir/internal/remote/iceberg/columns"
 	"github.com/weirstream/weir/internal/remote/iceberg/datafile"
@@ -31,7 +32,7 @@ func newShredder(t testing.TB, target iceberg.Target) (*Shredder, *datafile.Layo
 	if err != nil {
 		t.Fatal(err)
 	}
-	return New(layout, &target), layout
+	return New(layout, &target, func([]byte) {}), layout
 }
 
 func TestValuesThatWouldChangeAreRefused(t *testing.T) {
@@ -103,8 +104,8 @@ func FuzzRow(f *testing.F) {
 
 		var file bytes.Buffer
 		w.Begin(&file)
-		want := datafile.Pack(nil, row)
-		if err := w.Add(layout.Unpack(nil, want)); err != nil {
+		want := parquetfile.Pack(nil, s.Values())
+		if err := w.Add(row); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := w.End(); err != nil {
@@ -112,7 +113,7 @@ func FuzzRow(f *testing.F) {
 		}
 		var got []byte
 		err = layout.Read(bytes.NewReader(file.Bytes()), int64(file.Len()), nil, func(_ int64, row parquet.Row) error {
-			got = datafile.Pack(got, row)
+			got = parquetfile.Pack(got, row)
 			return nil
 		})
 		if err != nil || !bytes.Equal(got, want) {
