@@ -163,7 +163,7 @@ func TestSpilledRecordsKeepTheirOrder(t *testing.T) {
 }
 
 func TestPackedRowsDoNotFillTheDisk(t *testing.T) {
-	const job, size = "map: {a: '[i]'}", 1 << 20
+	const job, size = "fields: {a: any}; fields: {a: list(int)}", 1 << 20
 	r := changedRig(t, job, job, nil)
 	value := `{"a":[` + strings.Repeat("1,", 1000) + `1]}`
 	for r.spool == nil || !r.spool.full(size) {

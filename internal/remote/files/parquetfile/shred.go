@@ -64,9 +64,10 @@ func (s *Shredder) newNode(described *Node) *node {
 	for _, child := range n.Children {
 		n.children = append(n.children, s.newNode(child))
 	}
-	if n.Shape == Record {
+	switch n.Shape {
+	case Record:
 		n.members = newMembers(described)
-	} else if n.Shape == Leaf {
+	case Leaf:
 		s.kinds[n.First] = n.Kind
 	}
 	return n
