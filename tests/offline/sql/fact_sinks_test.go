@@ -24,8 +24,8 @@ var factClauses = []string{
 	"[|WHERE a.balance > [2000|4000] [|AND t.tier > 0|OR t.tier IS NULL]|WHERE o.tier < [2|3]];",
 	"INSERT INTO res [SELECT id, [balance|tier|balance + far] FROM @v|" +
 		"SELECT id, " + wholeFact + " FROM @v|" +
-		"SELECT COALESCE(tier, 9), [id|" + wholeFact + "] FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY COALESCE(tier, 9) " +
-		"ORDER BY [balance|owner]) AS rn FROM @v) WHERE rn = 1|" +
+		"SELECT COALESCE(tier, 9), [id|" + wholeFact + "] FROM (SELECT *, ROW_NUMBER() OVER " +
+		"(PARTITION BY COALESCE(tier, 9) ORDER BY [balance|owner]) AS rn FROM @v) WHERE rn = 1|" +
 		"SELECT rn, [id|" + wholeFact + "] FROM (SELECT *, ROW_NUMBER() OVER (ORDER BY [balance|owner]) AS rn " +
 		"FROM @v) WHERE rn <= 3];",
 	"[|WHERE balance < [6000|8000]|WHERE far > [0|1]|WHERE tier <> 1]",
@@ -44,7 +44,7 @@ var factAdditions = []string{
 }
 
 const (
-	wholeFact = "id + 3 * owner + balance + 20 * COALESCE(tier, 9) + 400 * COALESCE(far, 9)"
+	wholeFact    = "id + 3 * owner + balance + 20 * COALESCE(tier, 9) + 400 * COALESCE(far, 9)"
 	secondWriter = "INSERT INTO res SELECT id + 100, tier FROM owners;"
 	// deliveredResults stands for the option that posts the topic res to a service.
 	deliveredResults = "/* delivered */"
