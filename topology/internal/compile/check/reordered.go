@@ -12,7 +12,8 @@ import (
 // In the query below, no condition connects the first two tables, so the written order would store
 // all their pairs. The SQL front end provides other orders, and this file compiles each into a
 // graph of its own. The state of a running job fits only the join order that stored it, so
-// topology.GraphFor chooses among the graphs when the job starts.
+// topology.GraphFor chooses among the graphs when the job starts. In the new order, b depends only on
+// c, so the rule of dimensions.go applies too.
 //
 // Example of reorder_joins:
 //
