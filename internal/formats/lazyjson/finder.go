@@ -25,6 +25,9 @@ type Finder struct {
 	lister *Lister
 	// listers has the Lister, or nil, for the value of each name. It is nil before Lister.Within.
 	listers []*Lister
+	// positions has the result of positionsIn for the listings that have layout.
+	layout    Layout
+	positions []int
 }
 
 // A Finder remembers up to maxLeads leads of up to maxLeadSize bytes, and parses all others.
@@ -56,14 +59,7 @@ func (f *Finder) Names() []string { return f.names }
 
 // Fields sets out[i] to the text of the member with the i-th name of f, or to nil. Its results and
 // errors are those of the function Fields.
-func (f *Finder) Fields(data []byte, out [][]byte) error {
-	err := f.Locate(data, f.spans)
-	clear(out[len(f.spans):])
-	for i, s := range f.spans {
-		out[i] = s.In(data)
-	}
-	return err
-}
+func (f *Finder) Fields(data []byte, out [][]byte) error { return f.FieldsListed(data, nil, out) }
 
 // object returns the end of the valid object that starts at data[at], or -1. It sets the elements of
 // out for the members that it finds.

@@ -14,11 +14,14 @@ import (
 type Lister struct {
 	finder *Finder
 	// names has the member's name for each lead of finder. spans has the values of the last object,
-	// followed by a zero Span that marks their end.
+	// followed by zero Spans.
 	names [][]byte
-	spans [maxLeads + 1]Span
+	spans [maxLeads]Span
 	// object is the text that spans describes, or nil.
 	object []byte
+	// listing describes object. learned counts the changes of names.
+	listing Listing
+	learned uint64
 }
 
 // NewLister returns a Lister that knows no object yet.
@@ -33,10 +36,10 @@ func NewLister() *Lister {
 // maxLeads members, a lead above maxLeadSize or an escape sequence in a name. The caller can read
 // such an object with the function Members instead.
 func (l *Lister) List(data []byte) (names [][]byte, values []Span, ok bool) {
-	if !l.scan(data) {
+	if !l.scan(data) || len(l.object) < len(data) {
 		return nil, nil, false
 	}
-	return l.Listed(data)
+	return l.listing.Names, l.listing.Values, true
 }
 
 // Within attaches l to one of the names that f looks for. When f scans a document, l then lists the
@@ -49,36 +52,14 @@ func (l *Lister) Within(f *Finder, index int) {
 	l.finder.depth = f.depth + 1
 }
 
-// Listed returns the names and the values that the last scan has found. It reports false unless
-// data is the same memory that l has just scanned, in List or during the scan of a Finder that l is
-// attached to (Within). An equal copy does not count.
-func (l *Lister) Listed(data []byte) (names [][]byte, values []Span, ok bool) {
+// Listed returns what the last scan has found, which is valid until the next scan. It returns nil
+// unless data is the same memory that l has just scanned, in List or during the scan of a Finder
+// that l is attached to (Within). An equal copy does not count.
+func (l *Lister) Listed(data []byte) *Listing {
 	if len(data) == 0 || len(data) != len(l.object) || &data[0] != &l.object[0] {
-		return nil, nil, false
+		return nil
 	}
-	n := 0
-	for l.spans[n].End > 0 {
-		n++
-	}
-	return l.names[:n], l.spans[:n], true
-}
-
-// Fields sets out to the values of the members that f looks for. It needs no scan if data is the
-// object that l has just listed.
-func (l *Lister) Fields(f *Finder, data []byte, out [][]byte) error {
-	names, values, ok := l.Listed(data)
-	if !ok {
-		return f.Fields(data, out)
-	}
-	clear(out)
-	for i, wanted := range f.names {
-		for n, name := range names {
-			if string(name) == wanted {
-				out[i] = values[n].In(data)
-			}
-		}
-	}
-	return nil
+	return &l.listing
 }
 
 // scan lists the object with which data begins, and reports whether it could.
@@ -88,10 +69,20 @@ func (l *Lister) scan(data []byte) bool {
 		return false
 	}
 	clear(l.spans[:len(l.names)])
-	if end := l.finder.object(data, 0, l.spans[:]); end > 0 {
-		l.object = data[:end]
+	end := l.finder.object(data, 0, l.spans[:])
+	if end <= 0 {
+		return false
 	}
-	return l.object != nil
+
+	n := len(l.names)
+	for n > 0 && l.spans[n-1].End == 0 {
+		n--
+	}
+	if layout := (Layout{l, l.learned, n}); layout != l.listing.Layout {
+		l.listing = Listing{Names: l.names[:n], Values: l.spans[:n], Layout: layout}
+	}
+	l.object = data[:end]
+	return true
 }
 
 // setName remembers the name of member n, and reports whether it could.
@@ -103,5 +94,6 @@ func (l *Lister) setName(n int, quoted []byte) bool {
 		l.names = append(l.names, nil)
 	}
 	l.names[n] = append(l.names[n][:0], quoted[1:len(quoted)-1]...)
+	l.learned++
 	return true
 }

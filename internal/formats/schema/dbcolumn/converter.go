@@ -123,10 +123,10 @@ func NewConverter(o Options, s Schema) *Converter {
 }
 
 // Row returns the converted form of a JSON value, which is valid until the next call. It returns nil if
-// nothing changes.
-func (c *Converter) Row(row []byte) ([]byte, error) {
+// nothing changes. listed has the members of row, or is nil.
+func (c *Converter) Row(row []byte, listed *lazyjson.Listing) ([]byte, error) {
 	c.Doubt, c.edits, c.texts = Doubt{}, c.edits[:0], c.texts[:0]
-	if err := c.finder.Locate(row, c.spans); err != nil {
+	if err := c.finder.LocateListed(row, listed, c.spans); err != nil {
 		return nil, err
 	}
 	for i, at := range c.spans {

@@ -27,7 +27,8 @@ func FuzzRowsStayValid(f *testing.F) {
 				t.Fatal(err)
 			}
 			o := Options{Types: map[string]Type{"a": typ, "a.b": typ, "z": typ}, Encoding: encoding, Lenient: []string{"a", "z"}}
-			if out, _ := NewConverter(o, fixedSchema(mode > 127)).Row(row); out != nil && json.Valid(row) && !json.Valid(out) {
+			out, _ := NewConverter(o, fixedSchema(mode > 127)).Row(row, nil)
+			if out != nil && json.Valid(row) && !json.Valid(out) {
 				t.Errorf("%s as %s gives %s", row, name, out)
 			}
 		}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
@@ -39,11 +40,12 @@ type connectReader struct {
 	last   *converter
 	// outer finds the members of a whole text, and inner those of a payload in its envelope.
 	outer, inner *lazyjson.Finder
-	// members are those of the last payload.
+	// members are those of the last payload, if that is a change event.
 	members members
-	// columns lists the members of a row, and oldColumns those of the old row of a change event.
-	// oldColumns is nil unless the reader is for change events.
-	columns, oldColumns *lazyjson.Lister
+	// row copies a row or a key, and oldRow the old row of a change event.
+	row, oldRow rowCopier
+	// ofEvents is true if the payloads are change events, and false if they are rows or keys.
+	ofEvents bool
 	// schema describes the schema of the last row or key.
 	schema RowSchema
 }
@@ -71,30 +73,48 @@ var memberNames = [...]string{
 func newConnectReader(key bool) connectReader {
 	return connectReader{
 		key: key, outer: lazyjson.NewFinder(memberNames[:]), inner: lazyjson.NewFinder(memberNames[:]),
-		columns: lazyjson.NewLister(),
+		row: rowCopier{lister: lazyjson.NewLister()},
 	}
 }
 
 // listEventRows makes the scan of a change event list both its rows, which then need no further scan.
 func (r *connectReader) listEventRows() {
-	r.oldColumns = lazyjson.NewLister()
+	r.ofEvents, r.oldRow.lister = true, lazyjson.NewLister()
 	for _, f := range []*lazyjson.Finder{r.outer, r.inner} {
-		r.columns.Within(f, afterMember)
-		r.oldColumns.Within(f, beforeMember)
+		r.row.lister.Within(f, afterMember)
+		r.oldRow.lister.Within(f, beforeMember)
 	}
 }
 
-// list returns the members of a row of the last text. The row of a change event was listed when the
-// event was scanned (listEventRows). Any other row is scanned here.
-func (r *connectReader) list(row []byte) (names [][]byte, values []lazyjson.Span, ok bool) {
-	if r.oldColumns != nil {
-		return r.columns.Listed(row)
+// list lists the members of a row or a key, and reports whether it could, which proves the text
+// valid. It leaves a change event alone, whose rows are listed by its scan (listEventRows).
+func (r *connectReader) list(text []byte) (names [][]byte, ok bool) {
+	if !r.ofEvents {
+		names, _, ok = r.row.lister.List(text)
 	}
-	return r.columns.List(row)
+	return names, ok
+}
+
+// scanPayload validates a payload, and finds its members.
+func (r *connectReader) scanPayload(payload []byte) error {
+	if _, ok := r.list(payload); ok {
+		return nil
+	}
+	return r.inner.Fields(payload, r.members[:])
+}
+
+// isBare is the fast path of read for a row or a key without an envelope. It reports whether it has
+// listed text, and has found no payload in it. It does not try a text that begins like an envelope.
+func (r *connectReader) isBare(text []byte) bool {
+	if bytes.HasPrefix(text, []byte(`{"schema"`)) {
+		return false
+	}
+	names, ok := r.list(text)
+	return ok && !slices.ContainsFunc(names, func(name []byte) bool { return string(name) == "payload" })
 }
 
 // afterPrefix is the fast path of read. If text is exactly r.prefix, a valid payload and a closing
-// brace, it returns the payload and sets r.members. Otherwise, as with space around the payload or
+// brace, it scans and returns the payload. Otherwise, as with space around the payload or
 // a further member after it, it returns nil.
 func (r *connectReader) afterPrefix(text []byte) []byte {
 	if len(r.prefix) == 0 || !bytes.HasPrefix(text, r.prefix) {
@@ -102,7 +122,7 @@ func (r *connectReader) afterPrefix(text []byte) []byte {
 	}
 
 	payload, isClosed := bytes.CutSuffix(text[len(r.prefix):], []byte("}"))
-	if !isClosed || len(lazyjson.Trim(payload)) < len(payload) || r.inner.Fields(payload, r.members[:]) != nil {
+	if !isClosed || len(lazyjson.Trim(payload)) < len(payload) || r.scanPayload(payload) != nil {
 		return nil
 	}
 	return payload
@@ -115,6 +135,9 @@ func (r *connectReader) read(text []byte) (content, error) {
 	if payload := r.afterPrefix(text); payload != nil {
 		return content{payload, true, true, r.last}, nil
 	}
+	if r.isBare(text) {
+		return content{payload: text}, nil
+	}
 	if err := r.outer.Fields(text, r.members[:]); err != nil {
 		return content{}, err
 	}
@@ -123,9 +146,11 @@ func (r *connectReader) read(text []byte) (content, error) {
 	// A plain row may have columns named schema and payload. In an envelope, the schema is an
 	// object or null.
 	if definition == nil || payload == nil || definition[0] != '{' && !isNull(definition) {
-		return content{payload: lazyjson.Trim(text)}, nil
+		payload = lazyjson.Trim(text)
+		r.list(payload)
+		return content{payload: payload}, nil
 	}
-	if err := r.inner.Fields(payload, r.members[:]); err != nil || isNull(definition) {
+	if err := r.scanPayload(payload); err != nil || isNull(definition) {
 		return content{payload: payload, wrapped: true}, err
 	}
 

@@ -23,8 +23,8 @@ func TestCopiedRowsEqualRebuiltRows(t *testing.T) {
 			if _, err := u.values.read([]byte(`{"after":` + string(row) + "}")); err != nil {
 				t.Fatal(err)
 			}
-			got, ok := u.values.copyRow(nil, u.values.members[afterMember], c)
-			if !ok {
+			got, listed := u.values.row.copy(nil, u.values.members[afterMember], c)
+			if listed == nil {
 				continue
 			}
 
@@ -81,9 +81,13 @@ func checkColumnsOfEvent(t *testing.T, u *Unwrapper, event []byte) {
 		}
 	}
 	for _, names := range [][]string{{"id", "n"}, {"id", "d"}} {
-		compare(u.Event().After(lazyjson.NewFinder(names), row, got), row, names)
+		compare(lazyjson.NewFinder(names).FieldsListed(row, u.Event().Columns(), got), row, names)
 		if before := u.event.before; !isNull(before) {
-			compare(u.values.oldColumns.Fields(lazyjson.NewFinder(names), before, got), before, names)
+			listed := u.values.oldRow.lister.Listed(before)
+			compare(lazyjson.NewFinder(names).FieldsListed(before, listed, got), before, names)
+		}
+		if old, listed, ok := u.OldRow(nil); ok {
+			compare(lazyjson.NewFinder(names).FieldsListed(old, listed, got), old, names)
 		}
 	}
 }

@@ -150,40 +150,11 @@ func (u *Unwrapper) appendRow(dst, row []byte, c *converter) ([]byte, error) {
 	if row[0] != '{' || c != nil && c.kind != convertStruct {
 		return c.convert(dst, row)
 	}
-	if out, ok := u.values.copyRow(dst, row, c); ok {
-		u.event.copied = u.kind == Debezium
+	if out, listed := u.values.row.copy(dst, row, c); listed != nil {
+		u.event.columns = listed
 		return out, nil
 	}
 	return u.rebuildRow(dst, row, c)
-}
-
-// copyRow appends a row with converted values, by copying the text between those values. It is the
-// fast path, and reports false if the row has whitespace between its members, a placeholder, or a
-// value that fails to convert.
-func (r *connectReader) copyRow(dst, row []byte, c *converter) ([]byte, bool) {
-	names, values, ok := r.list(row)
-	var copied, end uint32
-	for i, at := range values {
-		value := at.In(row)
-		// Without whitespace, only a comma or brace, the quoted name and a colon precede the value.
-		if int(at.Start-end) != len(names[i])+len(`,"":`) || IsPlaceholder(value) {
-			return nil, false
-		}
-		end = at.End
-		inner := c.field(string(names[i]))
-		if inner == nil {
-			continue
-		}
-
-		var err error
-		dst, copied = append(dst, row[copied:at.Start]...), end
-		if number := inner.plainNumber(value); number != nil {
-			dst = append(dst, number...)
-		} else if dst, err = inner.convert(dst, value); err != nil {
-			return nil, false
-		}
-	}
-	return append(dst, row[copied:]...), ok && int(end) == len(row)-1
 }
 
 // rebuildRow appends an object with converted values and without whitespace between its members.
@@ -232,8 +203,8 @@ func (u *Unwrapper) Key(dst, key []byte) ([]byte, error) {
 		c.converter = u.configured
 	}
 	u.keys.schema = RowSchema{c.hasSchema, c.converter}
-	if c.converter != nil && c.converter.kind == convertStruct {
-		if out, ok := u.keys.copyRow(dst, c.payload, c.converter); ok {
+	if c.converter != nil {
+		if out, listed := u.keys.row.copy(dst, c.payload, c.converter); listed != nil {
 			return out, nil
 		}
 	}

@@ -1,7 +1,6 @@
 package envelope
 
 import (
-	"slices"
 	"strconv"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
@@ -15,9 +14,8 @@ type Event struct {
 	converter *converter
 	// reader has scanned the event.
 	reader *connectReader
-	// copied is true if Unwrapper.Value made the new row by the fast path, copyRow. The columns
-	// that needed no conversion then have the same text in the row as in the event.
-	copied bool
+	// columns is the result of Columns.
+	columns *lazyjson.Listing
 }
 
 // Event returns the change event of the last call of Value. It is valid until the next call.
@@ -45,26 +43,18 @@ func (e *Event) BeginsSnapshot() bool {
 	return roleOf(e.op, mark[0]) == FirstRow
 }
 
-// After extracts columns of the new row. It stores the JSON of each column that the Finder names in
-// the slice values. row is the result of Unwrapper.Value. If row was copied from the event and none
-// of these columns was converted, the earlier scan of the event has the values, and row needs no
-// scan.
-func (e *Event) After(columns *lazyjson.Finder, row []byte, values [][]byte) error {
-	isConverted := func(name string) bool { return e.converter.field(name) != nil }
-	if !e.copied || slices.ContainsFunc(columns.Names(), isConverted) {
-		return columns.Fields(row, values)
-	}
-	return e.reader.columns.Fields(columns, e.reader.members[afterMember], values)
-}
+// Columns returns the members of the row that Unwrapper.Value has appended, or nil if only a scan of
+// that row can tell them.
+func (e *Event) Columns() *lazyjson.Listing { return e.columns }
 
-// Before is like After for the old row, and converts its columns like those of a new row. A column
-// that the event lacks, or that has Debezium's placeholder, is nil.
+// Before sets values to the JSON of the named columns in the old row, converted like those of a new
+// row. A column that the event lacks, or that has Debezium's placeholder, is nil.
 func (e *Event) Before(columns *lazyjson.Finder, values [][]byte) error {
 	clear(values)
 	if isNull(e.before) {
 		return nil
 	}
-	if err := e.reader.oldColumns.Fields(columns, e.before, values); err != nil {
+	if err := columns.FieldsListed(e.before, e.reader.oldRow.lister.Listed(e.before), values); err != nil {
 		return err
 	}
 
@@ -85,17 +75,22 @@ func (e *Event) Before(columns *lazyjson.Finder, values [][]byte) error {
 }
 
 // OldRow appends the old row of the last event to dst, with converted values. It reports false if
-// the event has none, or if a value does not fit its type. A placeholder stays in the row.
-func (u *Unwrapper) OldRow(dst []byte) (row []byte, ok bool) {
+// the event has none, or if a value does not fit its type. A placeholder stays in the row. listed is
+// to this row what Event.Columns is to the new one.
+func (u *Unwrapper) OldRow(dst []byte) (row []byte, listed *lazyjson.Listing, ok bool) {
 	e := &u.event
 	if isNull(e.before) || e.before[0] != '{' {
-		return dst, false
+		return dst, nil, false
 	}
+	if row, listed = u.values.oldRow.copy(dst, e.before, e.converter); listed != nil {
+		return row, listed, true
+	}
+
 	// Unchanged must go on describing the new row.
 	unchanged := len(u.unchanged)
 	row, err := u.rebuildRow(dst, e.before, e.converter)
 	u.unchanged = u.unchanged[:unchanged]
-	return row, err == nil
+	return row, nil, err == nil
 }
 
 // Rows returns the old and the new row as the event has them, without conversion. A row that the event

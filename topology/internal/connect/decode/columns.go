@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/schema/dbcolumn"
 	"github.com/weirstream/weir/internal/formats/schema/envelope"
 	"github.com/weirstream/weir/internal/formats/schema/serde"
@@ -214,8 +215,11 @@ func (o *Operator) countDoubt(r *record.Record, text func() string) {
 	}
 }
 
-// convertColumns returns value, which is the JSON of r, in the forms of column_types.
-func (o *Operator) convertColumns(b *record.Batch, r *record.Record, value []byte) ([]byte, error) {
+// convertColumns returns value, which is the JSON of r, in the forms of column_types. listed has
+// the members of value, or is nil.
+func (o *Operator) convertColumns(
+	b *record.Batch, r *record.Record, value []byte, listed *lazyjson.Listing,
+) ([]byte, error) {
 	if o.ambiguous != "" {
 		o.countDoubt(r, func() string { return o.ambiguous + ": digits are read as a number, and may also be base64" })
 	}
@@ -223,7 +227,7 @@ func (o *Operator) convertColumns(b *record.Batch, r *record.Record, value []byt
 		return value, nil
 	}
 
-	converted, err := o.columns.Row(value)
+	converted, err := o.columns.Row(value, listed)
 	// Doubt names a time column whose unit seems wrong. A record counts only once.
 	if o.columns.Doubt.Column != "" && o.ambiguous == "" {
 		o.countDoubt(r, o.columns.Doubt.String)
@@ -241,7 +245,7 @@ func (o *Operator) flattenedKey(key []byte) (_ []byte, err error) {
 		return o.decoded, err
 	}
 
-	converted, err := o.keyColumns.Row(o.decoded)
+	converted, err := o.keyColumns.Row(o.decoded, nil)
 	if converted == nil {
 		return o.decoded, err
 	}

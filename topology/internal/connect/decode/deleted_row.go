@@ -26,14 +26,14 @@ func (o *Operator) attachDeletedRow(b *record.Batch, r *record.Record) {
 	if o.source.filtered == nil || r.Value == nil {
 		return
 	}
-	row, ok := o.envelope.OldRow(o.unwrapped[:0])
+	row, listed, ok := o.envelope.OldRow(o.unwrapped[:0])
 	o.unwrapped = row
 	if !ok || !o.source.hasFilteredColumns(row, o.keyColumnsOf(r), o.logsWholeRows[partitionOf(r)]) {
 		return
 	}
 
 	// An old row that does not fit its types is no error, because a delete needs only its key.
-	if row, err := o.adjustFields(b, r, format.Copy(b, row)); err == nil {
+	if row, err := o.adjustFields(b, r, format.Copy(b, row), listed); err == nil {
 		change.AttachDeletedRow(b, r, row)
 	}
 }

@@ -62,6 +62,8 @@ type Operator struct {
 	// validator and fields check the values for null_unless.
 	validator *lazyjson.Finder
 	fields    *lazyjson.Lister
+	// keyMembers lists the members of the last result of keyJSON.
+	keyMembers *lazyjson.Lister
 	// required is nil without the option required.
 	required *presence
 	// rekeyer replaces the Kafka key of each change event by the primary key of its row. It is nil
@@ -78,7 +80,7 @@ type Operator struct {
 // New returns the operator of one subtask. It calls wake when a schema has arrived.
 func (s *Source) New(reject step.Reject, wake func(), notices *notice.Counters) (o *Operator, err error) {
 	o = &Operator{source: s, notices: notices, csvKeys: s.newCSVKeys(), required: newPresence(s.required)}
-	o.validator, o.fields = lazyjson.NewFinder(nil), lazyjson.NewLister()
+	o.validator, o.fields, o.keyMembers = lazyjson.NewFinder(nil), lazyjson.NewLister(), lazyjson.NewLister()
 	o.Each, o.logsWholeRows = step.NewEach(o, reject), map[sourcePartition]bool{}
 	fields := s.Fields
 	if s.Envelope != "" {
@@ -164,7 +166,7 @@ func (o *Operator) Apply(b *record.Batch, r *record.Record) (keep bool, err erro
 	}
 	unconverted := value
 	if value != nil {
-		value, err = o.adjustFields(b, r, value)
+		value, err = o.adjustFields(b, r, value, o.listedColumns())
 	}
 	// The rekeyer also gets a row that adjustFields has refused, because the old key of an update
 	// must still be deleted.
@@ -194,15 +196,26 @@ func (o *Operator) Apply(b *record.Batch, r *record.Record) (keep bool, err erro
 	return true, nil
 }
 
-// adjustFields checks and sets single fields of value, which is the JSON of r.
-func (o *Operator) adjustFields(b *record.Batch, r *record.Record, value []byte) ([]byte, error) {
+// listedColumns returns the members of the row that o.value has just returned, or nil.
+func (o *Operator) listedColumns() *lazyjson.Listing {
+	if o.envelope == nil {
+		return nil
+	}
+	return o.envelope.Event().Columns()
+}
+
+// adjustFields checks and sets single fields of value, which is the JSON of r. listed has the members
+// of value, or is nil.
+func (o *Operator) adjustFields(
+	b *record.Batch, r *record.Record, value []byte, listed *lazyjson.Listing,
+) ([]byte, error) {
 	if o.required != nil {
 		if err := o.required.check(lazyjson.Trim(lazyjson.TrimBOM(value))); err != nil {
 			return nil, err
 		}
 	}
 
-	value, err := o.convertColumns(b, r, value)
+	value, err := o.convertColumns(b, r, value, listed)
 	if err == nil {
 		value, err = o.nullUnfit(r, value)
 	}

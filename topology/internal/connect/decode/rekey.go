@@ -68,7 +68,7 @@ func (k *rekeyer) apply(
 	if err != nil {
 		return false, fmt.Errorf("key: %w", err)
 	}
-	k.keys.begin(kafkaKey)
+	k.keys.begin(kafkaKey, o.keyMembers.Listed(kafkaKey))
 
 	var newKey []byte
 	if row != nil {
@@ -183,6 +183,9 @@ func (o *Operator) keyJSON(r *record.Record) (text []byte, err error) {
 		return nil, err
 	}
 	o.canonical = text
+	if _, _, isObject := o.keyMembers.List(text); isObject {
+		return text, nil
+	}
 
 	switch value, invalid := lazyjson.Value(text); {
 	case invalid != nil:

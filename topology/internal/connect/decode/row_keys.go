@@ -27,8 +27,8 @@ var errNullOldKey = fmt.Errorf("%w; if the row really had null there, let on_err
 // rowKeys finds the primary keys in one change event at a time.
 type rowKeys struct {
 	columns rowkey.Columns
-	// inNew and inOld find the columns in the two rows of an event.
-	inNew, inOld *lazyjson.Finder
+	// inNew and inOld find the columns in the two rows of an event, and inKafkaKey in its key.
+	inNew, inOld, inKafkaKey *lazyjson.Finder
 	// kafkaKey is the Kafka key as JSON, or nil. inKey has its members for the columns.
 	kafkaKey []byte
 	inKey    [][]byte
@@ -44,19 +44,28 @@ type rowKeys struct {
 	// unknown. text is scratch memory.
 	values [][]byte
 	text   []byte
+	// newValues has the columns as the new row of the event has them.
+	newValues [][]byte
 }
 
 func newRowKeys(columns rowkey.Columns, converter *dbcolumn.Converter, conversions map[string]string) *rowKeys {
 	return &rowKeys{
 		converter: converter, conversions: conversions,
 		columns: columns, inNew: lazyjson.NewFinder(columns), inOld: lazyjson.NewFinder(columns),
-		inKey: make([][]byte, len(columns)), values: make([][]byte, len(columns)),
+		inKafkaKey: lazyjson.NewFinder(columns), inKey: make([][]byte, len(columns)),
+		values: make([][]byte, len(columns)), newValues: make([][]byte, len(columns)),
 	}
 }
 
-// begin starts an event with the given Kafka key.
-func (k *rowKeys) begin(kafkaKey []byte) {
-	others := k.columns.Find(kafkaKey, k.inKey)
+// begin starts an event with the given Kafka key. listed has the members of that key, or is nil.
+func (k *rowKeys) begin(kafkaKey []byte, listed *lazyjson.Listing) {
+	others := 0
+	if listed != nil && len(listed.Names) == len(k.columns) {
+		// If this key has all columns, it has no other member. A listed object gives no error.
+		_ = k.inKafkaKey.FieldsListed(kafkaKey, listed, k.inKey)
+	} else {
+		others = k.columns.Find(kafkaKey, k.inKey)
+	}
 
 	k.kafkaKey = kafkaKey
 	k.covered = !slices.ContainsFunc(k.inKey, func(value []byte) bool { return value == nil })
@@ -66,9 +75,10 @@ func (k *rowKeys) begin(kafkaKey []byte) {
 
 // newKey returns the key of the new row.
 func (k *rowKeys) newKey(b *record.Batch, e *envelope.Event, row []byte) ([]byte, error) {
-	if err := e.After(k.inNew, row, k.values); err != nil {
+	if err := k.inNew.FieldsListed(row, e.Columns(), k.newValues); err != nil {
 		return nil, err
 	}
+	copy(k.values, k.newValues)
 	if i := k.complete(); i >= 0 {
 		return nil, fmt.Errorf("the row has no value in the column %s of its PRIMARY KEY; "+
 			"choose columns that every row has", k.columns[i])
@@ -85,6 +95,9 @@ func (k *rowKeys) oldKey(b *record.Batch, e *envelope.Event, newKey []byte) ([]b
 	}
 	if err := e.Before(k.inOld, k.values); err != nil {
 		return nil, 0, err
+	}
+	if newKey != nil && slices.EqualFunc(k.values, k.newValues, bytes.Equal) {
+		return nil, 0, nil // equal values give the same key
 	}
 
 	// The old key may be incomplete (i >= 0). That is an error, with two exceptions. A tombstone
