@@ -30,6 +30,8 @@ type Guide struct {
 type GuidedEncoder interface {
 	// EncodeGuided is schema.Encoder.Encode with a guide.
 	EncodeGuided(dst, value []byte, g Guide) ([]byte, error)
+	// EncodeGuidedRow is schema.RowEncoder.EncodeRow with a guide.
+	EncodeGuidedRow(dst []byte, row []schema.Cell, g Guide) (out []byte, ok bool)
 }
 
 // leniency tells how a value within a branch may differ from its type, because one SQL type stands

@@ -18,16 +18,19 @@ var (
 	errUnknownField = errors.New("the schema has no such field; drop it, or add it to the schema")
 )
 
-// encoder turns JSON into the binary encoding by walking the nodes of the schema.
+// encoder turns JSON and rows into the binary encoding by walking the nodes of the schema.
 type encoder struct {
 	root *node
 	// prefix is set if root is one branch of a top-level union, chosen by message.Named. It is the
 	// encoded index of that branch, with which each payload must begin.
 	prefix []byte
-	// slots is a stack with the JSON value of each field of the records that are being encoded.
-	// JSON may have its members in any order, so they are first sorted into the order of the
-	// schema.
-	slots [][]byte
+	// slots is a stack with the value of each field of the records that are being encoded. JSON may
+	// have its members in any order, so they are first sorted into the order of the schema.
+	slots []schema.Cell
+	// positions has the index of the field for each column of a row, and text is scratch memory for the
+	// JSON of one of its cells; see row.go.
+	positions []int
+	text      []byte
 	// limit is the greatest length of the output.
 	limit int
 	// A union tries one branch after another, and reads its JSON value again for each. retries is
@@ -55,8 +58,7 @@ func (e *encoder) Encode(dst, value []byte) ([]byte, error) {
 
 // EncodeGuided implements GuidedEncoder.
 func (e *encoder) EncodeGuided(dst, value []byte, g Guide) ([]byte, error) {
-	e.guide, e.lenient = g, leniency{unquotes: g.IsPadded}
-	e.limit, e.retries = len(dst)+schema.MaxDecodedBytes, minRetryBytes+retryFactor*len(value)
+	e.begin(len(dst), len(value), g)
 	value = lazyjson.Trim(value)
 	if len(value) == 0 {
 		return dst, logical.Mismatch("JSON", value)
@@ -66,6 +68,12 @@ func (e *encoder) EncodeGuided(dst, value []byte, g Guide) ([]byte, error) {
 		return dst, err
 	}
 	return out, nil
+}
+
+// begin prepares e for a payload that starts at the offset start, and whose JSON has the given size.
+func (e *encoder) begin(start, size int, g Guide) {
+	e.guide, e.lenient = g, leniency{unquotes: g.IsPadded}
+	e.limit, e.retries = start+schema.MaxDecodedBytes, minRetryBytes+retryFactor*size
 }
 
 // value appends one value. depth is the number of values that enclose it.
@@ -80,7 +88,7 @@ func (e *encoder) value(dst []byte, n *node, value []byte, depth int) ([]byte, e
 	case n.isChoice():
 		return e.choice(dst, n, value, depth)
 	case n.kind == kindUnion:
-		return e.union(dst, n, value, depth)
+		return e.optional(dst, n, value, depth)
 	case depth >= schema.MaxDepth:
 		return dst, errTooDeep
 	case n.kind == kindArray:
@@ -134,21 +142,36 @@ func (e *encoder) entries(dst []byte, n *node, value []byte, depth int) ([]byte,
 }
 
 func (e *encoder) record(dst []byte, n *node, value []byte, depth int) ([]byte, error) {
-	base := len(e.slots)
-	e.slots = slices.Grow(e.slots, len(n.fields))[:base+len(n.fields)]
-	err := e.assignMembers(e.slots[base:], n, value)
-	for i := 0; i < len(n.fields) && err == nil; i++ {
-		if dst, err = e.field(dst, n.fields[i], e.slots[base+i], depth); err != nil {
-			err = within(n.fields[i].name, err)
-		}
+	slots := e.pushSlots(n)
+	err := e.assignMembers(slots, n, value)
+	if err == nil {
+		dst, err = e.fields(dst, n, slots, depth)
 	}
-	e.slots = e.slots[:base]
+	e.popSlots(n)
 	return dst, err
 }
 
+// pushSlots returns an empty slot for each field of n. They keep their contents if the stack grows.
+func (e *encoder) pushSlots(n *node) []schema.Cell {
+	base := len(e.slots)
+	e.slots = append(e.slots, make([]schema.Cell, len(n.fields))...)
+	return e.slots[base:]
+}
+
+func (e *encoder) popSlots(n *node) { e.slots = e.slots[:len(e.slots)-len(n.fields)] }
+
+// fields appends the fields of the record n, whose values are in slots.
+func (e *encoder) fields(dst []byte, n *node, slots []schema.Cell, depth int) (_ []byte, err error) {
+	for i, f := range n.fields {
+		if dst, err = e.cell(dst, f, &slots[i], depth); err != nil {
+			return dst, within(f.name, err)
+		}
+	}
+	return dst, nil
+}
+
 // assignMembers puts each member of the object value into the slot of its field.
-func (e *encoder) assignMembers(slots [][]byte, n *node, value []byte) error {
-	clear(slots)
+func (e *encoder) assignMembers(slots []schema.Cell, n *node, value []byte) error {
 	i := -1
 	return lazyjson.Members(value, func(name, member []byte) error {
 		// Members usually come in the order of the schema, which saves the lookup.
@@ -159,7 +182,7 @@ func (e *encoder) assignMembers(slots [][]byte, n *node, value []byte) error {
 				return e.unknownMember(name, member)
 			}
 		}
-		slots[i] = member
+		slots[i].Text = member
 		return nil
 	})
 }

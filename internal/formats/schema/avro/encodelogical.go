@@ -12,13 +12,12 @@ import (
 // annotated appends a value of a logical type. A TIMESTAMP of SQL has no offset. It counts as UTC where
 // the schema has an instant, as it does in a source.
 func (e *encoder) annotated(dst []byte, n *node, value []byte) ([]byte, error) {
-	out, err := encodeAnnotated(dst, n, value)
-	if err != nil && n.logical == logicalTimestamp && e.guide.IsPadded {
+	if n.logical == logicalTimestamp && e.guide.IsPadded {
 		if count, notLocal := logical.ParseLocalTimestamp(value, n.scale); notLocal == nil {
 			return binary.AppendVarint(dst, count), nil
 		}
 	}
-	return out, err
+	return encodeAnnotated(dst, n, value)
 }
 
 // encodeAnnotated appends a value of a logical type.

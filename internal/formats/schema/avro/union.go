@@ -41,19 +41,18 @@ type shape struct {
 	first byte
 	// fractional tells that a number has a point or an exponent.
 	fractional bool
-	// members is the number of members of an object. They are not counted if the union has only
-	// null and one other branch, where the ranking does not matter.
+	// members is the number of members of an object.
 	members int
 	// padded is such an object if its nulls may belong to another record, and otherwise nil.
 	padded []byte
 }
 
-func (e *encoder) shapeOf(value []byte, union *node) shape {
+func (e *encoder) shapeOf(value []byte) shape {
 	s := shape{first: value[0]}
 	switch {
 	case logical.IsNumber(value):
 		s.first, s.fractional = '0', bytes.ContainsAny(value, ".eE")
-	case s.first != '{' || !union.isChoice():
+	case s.first != '{':
 	case e.lenient.dropsNulls:
 		s.padded = value
 	default:
@@ -146,6 +145,36 @@ func preferenceForObject(n *node, members int) preference {
 	return unfit
 }
 
+// optional appends a value of a union that is no choice. Only one branch can take the value, so none
+// is ranked.
+func (e *encoder) optional(dst []byte, n *node, value []byte, depth int) ([]byte, error) {
+	s := shape{first: value[0]}
+	if logical.IsNumber(value) {
+		s.first = '0'
+	}
+	i := n.optionalBranch(s.first == 'n')
+	if i < 0 || s.preferenceFor(n.branches[i]) == unfit {
+		return dst, logical.Mismatch(n.String(), value)
+	}
+
+	out, err := e.branch(dst, i, n.branches[i], value, depth)
+	if e.retries < 0 {
+		return dst, errTooManyRetries
+	}
+	return out, err
+}
+
+// optionalBranch returns the index of the branch for null or for all other values, or -1. n is a union
+// that is no choice.
+func (n *node) optionalBranch(isNull bool) int {
+	for i, b := range n.branches {
+		if (b.kind == kindNull) == isNull {
+			return i
+		}
+	}
+	return -1
+}
+
 // choice is the outcome of the branches that a union has tried.
 type choice struct {
 	chosen *node
@@ -159,7 +188,7 @@ type choice struct {
 // equally well are an error, because they usually mean different events.
 func (e *encoder) union(dst []byte, n *node, value []byte, depth int) ([]byte, error) {
 	var c choice
-	s := e.shapeOf(value, n)
+	s := e.shapeOf(value)
 	for p := best; p < unfit && c.chosen == nil; p++ {
 		for i, b := range n.branches {
 			// Once a branch has taken the value, only other named types of its kind and rank are

@@ -9,6 +9,24 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema"
 )
 
+// point is the index of the point in a quoted timestamp.
+const point = len(`"` + time.DateTime)
+
+// MayCut reports false if CutTimes leaves the JSON text unchanged with any type. It parses nothing.
+func MayCut(text []byte) bool {
+	for at := point; at < len(text); at++ {
+		skipped := bytes.IndexByte(text[at:], '.')
+		if skipped < 0 {
+			break
+		}
+		at += skipped
+		if digits, _ := numbertext.CutDigits(text[at+1:]); len(digits) > 3 && text[at-point] == '"' {
+			return true
+		}
+	}
+	return false
+}
+
 // CutTimes truncates the timestamps within value to the scales that t gives them, so that an
 // encoder does not refuse them. It overwrites the surplus digits with zeros, in place, and always
 // keeps milliseconds. value is JSON without surrounding space. CutTimes reports whether it has
@@ -39,7 +57,6 @@ func CutTimes(value []byte, t *schema.Type) (changed bool) {
 // cutFraction zeroes the digits after the first scale ones in a quoted timestamp. It ignores a
 // value that has no point directly after the seconds.
 func cutFraction(quoted []byte, scale int) (changed bool) {
-	const point = len(`"` + time.DateTime)
 	if quoted[0] != '"' || bytes.IndexByte(quoted, '.') != point {
 		return false
 	}

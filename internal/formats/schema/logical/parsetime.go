@@ -32,6 +32,15 @@ func ParseTimestamp(value []byte, scale int) (int64, error) {
 // ParseInstant is the inverse of AppendInstant: it returns the time since 1970. value is an RFC
 // 3339 string with any offset, or a number of nanoseconds.
 func ParseInstant(value []byte) (seconds int64, nanos int32, err error) {
+	return parseInstant(value, true)
+}
+
+// ParseInstantOrUTC is ParseInstant, but also takes a time without an offset, as one in UTC.
+func ParseInstantOrUTC(value []byte) (seconds int64, nanos int32, err error) {
+	return parseInstant(value, false)
+}
+
+func parseInstant(value []byte, needsOffset bool) (seconds int64, nanos int32, err error) {
 	if IsNumber(value) {
 		count, err := ParseInt(value, 64)
 		seconds, fraction := floorDivide(count, 1e9)
@@ -39,7 +48,9 @@ func ParseInstant(value []byte) (seconds int64, nanos int32, err error) {
 	}
 	s := scanTime(value)
 	seconds, fraction := s.dateTime()
-	seconds -= s.offset()
+	if needsOffset || len(s.text) > 0 {
+		seconds -= s.offset()
+	}
 	if !s.done() {
 		return 0, 0, Mismatch(wantTimestamp, value)
 	}

@@ -25,9 +25,13 @@ var errNull = errors.New("the value is null, but the field is not optional; " +
 // defaults, as generated code does. A key then has the same bytes as from any other producer.
 type encoder struct {
 	root *plan
-	// members is a stack with one slot for the JSON of each field and oneof. It covers the message
+	// slots is a stack with one slot for the value of each field and oneof. It covers the message
 	// that is being encoded, and all messages that enclose it.
-	members [][]byte
+	slots []schema.Cell
+	// positions has the index of the field for each column of a row, and cellText is scratch memory for
+	// the JSON of one of its cells; see encode_row.go.
+	positions []int
+	cellText  []byte
 	// scratch and text are reused buffers for converting numbers and times.
 	scratch, text []byte
 	// assumesUTC lets a Timestamp take a time without an offset, which is how SQL writes a TIMESTAMP.
@@ -54,9 +58,8 @@ func (e *encoder) Encode(dst, value []byte) (out []byte, err error) {
 	case len(value) > schema.MaxDecodedBytes:
 		err = errTooLarge
 	case e.root.shape == recordShape && len(e.root.fields) == 1 && value[0] != '{' && value[0] != '[' && !isNull(value):
-		// The scalar becomes the only field. The nil is the slot of a oneof that the field may be
-		// in.
-		out, err = e.fields(dst, e.root, [][]byte{value, nil}, 1)
+		// The scalar becomes the only field. The second slot is for a oneof that the field may be in.
+		out, err = e.fields(dst, e.root, []schema.Cell{{Text: value}, {}}, 1)
 	default:
 		out, err = e.message(dst, e.root, digits{scale: anyScale}, value, 0)
 	}
@@ -91,42 +94,51 @@ func (e *encoder) message(dst []byte, p *plan, limits digits, value []byte, dept
 	if err := open(value, '{', depth+1); err != nil {
 		return nil, err
 	}
-	base := len(e.members)
-	e.members = append(e.members, make([][]byte, p.slots)...)
-	members := e.members[base:]
+	slots := e.pushSlots(p)
 	err := lazyjson.Members(value, func(name, member []byte) error {
 		i, ok := p.byName[string(name)]
 		if !ok {
 			return within("."+clip.Middle(string(name), maxListBytes), fmt.Errorf("%s has no such field", p.name))
 		}
-		members[i] = member
+		slots[i].Text = member
 		return nil
 	})
 	if err == nil {
-		dst, err = e.fields(dst, p, members, depth+1)
+		dst, err = e.fields(dst, p, slots, depth+1)
 	}
-	clear(e.members[base:])
-	e.members = e.members[:base]
+	e.popSlots(p)
 	return dst, err
 }
 
-// fields appends the fields of a record in the order of their numbers. The slice members holds the
-// JSON of each field at the field's index in p.fields, or nil if the object lacks it. After those,
-// it has a slot for each oneof. That slot is filled when a member of the oneof is written, so that
-// a second member is detected.
-func (e *encoder) fields(dst []byte, p *plan, members [][]byte, depth int) (_ []byte, err error) {
+// pushSlots returns the empty slots for a message of p. They keep their contents if the stack grows.
+func (e *encoder) pushSlots(p *plan) []schema.Cell {
+	base := len(e.slots)
+	e.slots = append(e.slots, make([]schema.Cell, p.slots)...)
+	return e.slots[base:]
+}
+
+func (e *encoder) popSlots(p *plan) {
+	base := len(e.slots) - p.slots
+	clear(e.slots[base:])
+	e.slots = e.slots[:base]
+}
+
+// fields appends the fields of a record in the order of their numbers. The slice slots holds the
+// value of each field at the field's index in p.fields. After those, it has a slot for each oneof.
+// That slot is filled when a member of the oneof is written, so that a second member is detected.
+func (e *encoder) fields(dst []byte, p *plan, slots []schema.Cell, depth int) (_ []byte, err error) {
 	for _, i := range p.byNumber {
-		f, value := &p.fields[i], members[i]
+		f, value := &p.fields[i], &slots[i]
 		switch {
-		case value == nil || isNull(value):
-			err = f.checkAbsent(value != nil && !e.omitsNulls)
-		case f.oneof != 0 && members[f.oneof] != nil:
+		case value.IsAbsent() || value.IsNull():
+			err = f.checkAbsent(value.IsNull() && !e.omitsNulls)
+		case f.oneof != 0 && !slots[f.oneof].IsAbsent():
 			err = errors.New("another field of its oneof is set too")
 		default:
 			if f.oneof != 0 {
-				members[f.oneof] = value
+				slots[f.oneof] = *value
 			}
-			dst, err = e.field(dst, f, value, depth)
+			dst, err = e.cell(dst, f, value, depth)
 		}
 		if err != nil {
 			return nil, within("."+f.name, err)
@@ -148,8 +160,7 @@ func (f *field) checkAbsent(null bool) error {
 	return nil
 }
 
-// field appends f with the given JSON value. A field without presence is left out if it has its
-// default. That is the case if all bytes after its tag are zero: the number 0, or the length 0.
+// field appends f with the given JSON value.
 func (e *encoder) field(dst []byte, f *field, value []byte, depth int) ([]byte, error) {
 	switch {
 	case f.isMap:
@@ -158,10 +169,19 @@ func (e *encoder) field(dst []byte, f *field, value []byte, depth int) ([]byte, 
 		return e.list(dst, f, value, depth+1)
 	}
 	out, err := e.tagged(dst, f, value, depth)
-	if err == nil && !f.presence && len(bytes.TrimLeft(out[len(dst)+protowire.SizeTag(f.number):], "\x00")) == 0 {
-		return out[:len(dst)], nil
+	if err != nil {
+		return nil, err
 	}
-	return out, err
+	return f.withoutDefault(out, len(dst)), nil
+}
+
+// withoutDefault removes f, which is dst[start:], if it has no presence and has its default. That is
+// the case if all bytes after its tag are zero: the number 0, or the length 0.
+func (f *field) withoutDefault(dst []byte, start int) []byte {
+	if !f.presence && len(bytes.TrimLeft(dst[start+protowire.SizeTag(f.number):], "\x00")) == 0 {
+		return dst[:start]
+	}
+	return dst
 }
 
 // list appends a repeated field: as one length-delimited run if f is packed, and otherwise with a
@@ -286,17 +306,23 @@ func closeDelimited(dst []byte, start int) []byte {
 // appendEncoded appends a number, a bool or an enum without a tag.
 func (f *field) appendEncoded(dst, value []byte) ([]byte, error) {
 	bits, err := f.parseNumber(value)
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, err
+	}
+	return f.appendBits(dst, bits), nil
+}
+
+// appendBits appends a result of parseNumber without a tag.
+func (f *field) appendBits(dst []byte, bits uint64) []byte {
+	switch {
 	case f.wire == protowire.Fixed32Type:
-		return protowire.AppendFixed32(dst, uint32(bits)), nil
+		return protowire.AppendFixed32(dst, uint32(bits))
 	case f.wire == protowire.Fixed64Type:
-		return protowire.AppendFixed64(dst, bits), nil
+		return protowire.AppendFixed64(dst, bits)
 	case f.kind == protoreflect.Sint32Kind || f.kind == protoreflect.Sint64Kind:
 		bits = protowire.EncodeZigZag(int64(bits))
 	}
-	return protowire.AppendVarint(dst, bits), nil
+	return protowire.AppendVarint(dst, bits)
 }
 
 // parseNumber is the inverse of appendNumber.

@@ -54,13 +54,11 @@ func (e *encoder) parseTimestamp(value []byte) (ints, error) {
 	if logical.IsNumber(value) {
 		return ints{}, logical.Mismatch("a timestamp such as 2026-01-31T13:45:00Z", value)
 	}
-	seconds, nanos, err := logical.ParseInstant(value)
-	if err != nil && e.assumesUTC {
-		e.text = append(append(e.text[:0], value[:len(value)-1]...), `Z"`...)
-		if seconds, nanos, inUTC := logical.ParseInstant(e.text); inUTC == nil {
-			return ints{seconds, int64(nanos)}, nil
-		}
+	parse := logical.ParseInstant
+	if e.assumesUTC {
+		parse = logical.ParseInstantOrUTC
 	}
+	seconds, nanos, err := parse(value)
 	return ints{seconds, int64(nanos)}, err
 }
 

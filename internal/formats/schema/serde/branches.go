@@ -183,7 +183,12 @@ func (e *Encoder) appendPayload(dst, value []byte, trace avro.Trace) ([]byte, er
 	if e.guided == nil {
 		return e.payload.Encode(dst, value)
 	}
+	return e.guided.EncodeGuided(dst, value, e.guideWith(trace))
+}
+
+// guideWith returns the guide for a value that has the given trace.
+func (e *Encoder) guideWith(trace avro.Trace) avro.Guide {
 	guide := e.branches.guide
 	guide.Trace = trace
-	return e.guided.EncodeGuided(dst, value, guide)
+	return guide
 }

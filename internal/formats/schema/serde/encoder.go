@@ -9,9 +9,11 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Encoder turns JSON into the keys or the values of records. It belongs to one goroutine.
+// Encoder turns JSON and rows into the keys or the values of records. It belongs to one goroutine.
 type Encoder struct {
 	payload schema.Encoder
+	// rows is payload, once Bind has reported true.
+	rows schema.RowEncoder
 	// prefix precedes each payload with PrefixFraming, and header goes with each record with
 	// HeaderFraming. Either holds the schema ID and the message indexes.
 	prefix []byte
@@ -93,13 +95,18 @@ func (e *Encoder) encodeTraced(dst, value []byte, trace avro.Trace) ([]byte, err
 
 // finish returns the result of Encode, given that of appending the prefix and the payload to dst.
 func (e *Encoder) finish(dst, out []byte, err error) ([]byte, error) {
-	switch {
-	case err != nil:
+	if err != nil {
 		return dst, err
-	case out == nil:
+	}
+	return e.complete(out, len(dst)), nil
+}
+
+// complete returns the result of Encode, given that out[start:] has the prefix and the payload.
+func (e *Encoder) complete(out []byte, start int) []byte {
+	if out == nil {
 		out = []byte{}
 	}
-	return e.withLength(out, len(dst)), nil
+	return e.withLength(out, start)
 }
 
 // Header returns the header that each encoded record needs, if the framing is HeaderFraming. The

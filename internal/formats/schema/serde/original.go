@@ -109,16 +109,21 @@ func (w *Writer) newRestorer() (r *restorer, err error) {
 	return r, err
 }
 
+// originalIn returns the original payload of a source's value, if its headers have one for e.
+func (e *Encoder) originalIn(headers []record.Header, isSourceValue bool) (original []byte, found bool) {
+	if e.restorer == nil || !isSourceValue {
+		return nil, false
+	}
+	return bytes.CutPrefix(schemaHeader(headers, e.restorer.key), e.restorer.prefix)
+}
+
 // EncodeCopy encodes a value of the job. headers are those of its record. If they have a trace, the
 // copied unions keep their branches. If isSourceValue is true, the value comes from a source, perhaps
 // with edited fields. If the headers then have the original payload, and that can be decoded and
 // encoded again, the unedited fields keep their bytes.
 func (e *Encoder) EncodeCopy(dst, value []byte, headers []record.Header, isSourceValue bool) ([]byte, error) {
 	r, trace := e.restorer, e.traceIn(headers)
-	if r == nil || !isSourceValue {
-		return e.encodeTraced(dst, value, trace)
-	}
-	original, found := bytes.CutPrefix(schemaHeader(headers, r.key), r.prefix)
+	original, found := e.originalIn(headers, isSourceValue)
 	if !found {
 		return e.encodeTraced(dst, value, trace)
 	}

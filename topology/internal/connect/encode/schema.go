@@ -24,6 +24,9 @@ type SchemaEncoder struct {
 	// turns them into JSON, which the field values then encodes. It is nil if they have that form
 	// already.
 	convert *format.Encoder
+	// rows lets values encode a row without convert. It is nil if the values are no rows, or if their
+	// schema takes none.
+	rows *cellReader
 	// keys and values are nil for a format without schemas.
 	keys, values *serde.Encoder
 	// groups is the number of key groups of the job.
@@ -38,7 +41,9 @@ func (s *Sink) NewSchemaEncoder(convert *format.Encoder, groups int) (e *SchemaE
 	if e.keys, err = s.key.encoder(); err != nil {
 		return nil, err
 	}
-	e.values, err = s.value.encoder()
+	if e.values, err = s.value.encoder(); e.values != nil && convert != nil {
+		e.rows = newCellReader(convert, e.values, s.value.writer.Type())
+	}
 	return e, err
 }
 
@@ -56,7 +61,8 @@ func (p *part) encoder() (e *serde.Encoder, err error) {
 // Apply implements step.Func. After an error r is unchanged.
 func (e *SchemaEncoder) Apply(b *record.Batch, r *record.Record) (keep bool, err error) {
 	out := *r
-	if e.convert != nil {
+	hasCells := e.rows != nil && e.rows.load(r.Value)
+	if e.convert != nil && !hasCells {
 		if _, err := e.convert.Apply(b, &out); err != nil {
 			return false, err
 		}
@@ -73,7 +79,12 @@ func (e *SchemaEncoder) Apply(b *record.Batch, r *record.Record) (keep bool, err
 		addID(&out, e.keys)
 	}
 	if e.values != nil && out.Value != nil {
-		if out.Value, err = e.value(b, out.Value, r.Headers); err != nil {
+		if hasCells {
+			out.Value, err = e.row(b, out.Value, r.Headers)
+		} else {
+			out.Value, err = e.value(b, out.Value, r.Headers)
+		}
+		if err != nil {
 			return false, err
 		}
 		addID(&out, e.values)
@@ -102,9 +113,25 @@ func (e *SchemaEncoder) key(b *record.Batch, key []byte, headers []record.Header
 	return out, err
 }
 
-// value encodes a value. If that fails, it tries again without the fields that the pipeline does
-// not know, as a reader's schema leaves them out in Avro. Otherwise a producer that adds a field
-// would make every record an error.
+// row encodes a row whose cells are loaded. If the encoder does not take those, the row's JSON has
+// the result or the error.
+func (e *SchemaEncoder) row(b *record.Batch, value []byte, headers []record.Header) ([]byte, error) {
+	e.sink.noteCut(e.sink.CutsTimes && e.rows.cutTimes())
+	if out, ok := e.values.EncodeRow(e.encoded[:0], e.rows.cells, headers, e.sink.value.copies); ok {
+		e.encoded = out
+		return format.Copy(b, out), nil
+	}
+
+	text, err := e.convert.Encode(value)
+	if err != nil {
+		return nil, err
+	}
+	return e.value(b, text, headers)
+}
+
+// value encodes the JSON of a value. If that fails, it tries again without the fields that the
+// pipeline does not know, as a reader's schema leaves them out in Avro. Otherwise a producer that
+// adds a field would make every record an error.
 func (e *SchemaEncoder) value(b *record.Batch, value []byte, headers []record.Header) ([]byte, error) {
 	value = e.fitted(value)
 	out, err := e.encode(b, e.values, &e.sink.value, value, headers)
@@ -124,15 +151,20 @@ func (e *SchemaEncoder) value(b *record.Batch, value []byte, headers []record.He
 // fitted returns the JSON of a value. With excess_digits: cut, its timestamps lose the
 // digits that the schema cannot keep. The result is valid until the next call.
 func (e *SchemaEncoder) fitted(text []byte) []byte {
-	if !e.sink.CutsTimes {
+	if !e.sink.CutsTimes || !logical.MayCut(text) {
 		return text
 	}
 
 	e.cut = append(e.cut[:0], lazyjson.Trim(text)...)
-	if logical.CutTimes(e.cut, e.sink.value.writer.Type()) && !e.sink.HasCut() {
-		e.sink.hasCut.Store(true)
-	}
+	e.sink.noteCut(logical.CutTimes(e.cut, e.sink.value.writer.Type()))
 	return e.cut
+}
+
+// noteCut makes HasCut report true if a timestamp has changed.
+func (s *Sink) noteCut(changed bool) {
+	if changed && !s.HasCut() {
+		s.hasCut.Store(true)
+	}
 }
 
 // encode encodes a key or a value of p. The headers of its record may have what its JSON lacks.
