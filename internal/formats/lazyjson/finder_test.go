@@ -46,14 +46,26 @@ func checkLister(t *testing.T, l *Lister, data []byte) bool {
 	for i, name := range names {
 		got = append(got, name, values[i].In(data))
 	}
-	_ = Members(data, func(name, value []byte) error { // Fields has the stricter check
-		want = append(want, name, value)
-		return nil
-	})
+	wantErr := Members(data, collect(&want))
+	// Fields has the stricter check.
 	if ok && (Fields(data, nil, nil) != nil || !slices.EqualFunc(got, want, bytes.Equal)) {
 		t.Fatalf("%q has the members %q, want %q", data, got, want)
 	}
+
+	got = nil
+	err := l.Members(data, collect(&got))
+	if fmt.Sprint(err) != fmt.Sprint(wantErr) || !slices.EqualFunc(got, want, bytes.Equal) {
+		t.Fatalf("%q gives %q and %v, want %q and %v", data, got, err, want, wantErr)
+	}
 	return ok
+}
+
+// collect returns a function that appends each name and value to all.
+func collect(all *[][]byte) func(name, value []byte) error {
+	return func(name, value []byte) error {
+		*all = append(*all, name, value)
+		return nil
+	}
 }
 
 func TestListerTakesALimitedNumberOfMembers(t *testing.T) {

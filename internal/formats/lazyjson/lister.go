@@ -39,6 +39,21 @@ func (l *Lister) List(data []byte) (names [][]byte, values []Span, ok bool) {
 	return l.Listed(data)
 }
 
+// Members has the results and the errors of the function Members. f must not use l, and a name is
+// valid only until the next call.
+func (l *Lister) Members(data []byte, f func(name, value []byte) error) error {
+	names, values, ok := l.List(data)
+	if !ok {
+		return Members(data, f)
+	}
+	for i, name := range names {
+		if err := f(name, values[i].In(data)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // Within attaches l to one of the names that f looks for. When f scans a document, l then lists the
 // object under that name in the same pass.
 func (l *Lister) Within(f *Finder, index int) {

@@ -22,6 +22,8 @@ type Field struct {
 	// among the members of its parent, or -1.
 	members []member
 	last    int
+	// lister finds the members. It is nil for a leaf, and before the first object.
+	lister *lazyjson.Lister
 }
 
 // member locates one member in the text of its object. It starts where the previous member ends, so
@@ -124,7 +126,10 @@ func (f *Field) locate(object []byte) error {
 	for _, c := range f.children {
 		c.last = -1
 	}
-	return lazyjson.Members(object, func(name, value []byte) error {
+	if f.lister == nil {
+		f.lister = lazyjson.NewLister()
+	}
+	return f.lister.Members(object, func(name, value []byte) error {
 		at := cap(object) - cap(value) // value is a view into object
 		m := member{field: f.Child(string(name)), value: at, end: at + len(value)}
 		if m.field != nil {
