@@ -45,6 +45,8 @@ type applier struct {
 	effects invoke.Effects
 	// buf is scratch memory for the value of one result.
 	buf []byte
+	// opened is the result of newRow over a table.
+	opened record.Record
 }
 
 // answer is what the function has made of one record.
@@ -83,7 +85,7 @@ func (o *applier) take(_ *record.Batch, r *record.Record) (keep bool, err error)
 		return false, err
 	}
 
-	arguments, cause := o.evaluate(&current)
+	arguments, cause := o.evaluate(current)
 	a := answer{err: cause}
 	if arguments != nil && o.builtin != nil {
 		a.result = o.builtin.result(o.watermark)
@@ -110,14 +112,16 @@ func (o *applier) send(r *record.Record, arguments []byte) *lane {
 	return l
 }
 
-// newRow returns a copy of r whose value is the row to which the function applies. Over a table,
-// that is the new row of the change. It is nil if the change deletes the row or makes it final.
-func (o *applier) newRow(r *record.Record) (current record.Record, err error) {
-	current = *r
-	if o.in.Table {
-		err = stage.OpenChange(&current)
+// newRow returns the record whose value is the row to which the function applies. Over a stream, that
+// is r itself, so the arguments reuse the scan that has validated r. Over a table, it is a copy with
+// the new row of the change, and is valid until the next call. That row is nil if the change deletes
+// it or makes it final.
+func (o *applier) newRow(r *record.Record) (*record.Record, error) {
+	if !o.in.Table {
+		return r, nil
 	}
-	return current, err
+	o.opened = *r
+	return &o.opened, stage.OpenChange(&o.opened)
 }
 
 // evaluate returns the arguments as JSON, or nil if r needs no call. The expression args yields an
@@ -239,10 +243,11 @@ func (o *applier) Poll(b *record.Batch) (worked bool, err error) {
 // release appends r with its result to b, or applies on_error. Over a table, a rejected row becomes
 // a tombstone, since the result of the key's previous row would otherwise stay in the output.
 func (o *applier) release(b *record.Batch, r *record.Record, a answer) error {
-	out, err := o.newRow(r)
+	current, err := o.newRow(r)
 	if err != nil {
 		return err
 	}
+	out := *current
 	if out.Value != nil && a.err == nil {
 		out.Value, a.err = o.withResult(b, out.Value, a.result)
 	}
