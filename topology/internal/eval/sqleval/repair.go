@@ -64,6 +64,10 @@ func (r *Repairer) Repair(text []byte) (repaired []byte, reason error) {
 	return text, nil
 }
 
+// IsNormal reports whether text is valid JSON in the normal form of r's type, in which a ROW has
+// exactly its fields, in their order. Such a text needs no repair.
+func (r *Repairer) IsNormal(text []byte) bool { return r.layout.isNormal(text) }
+
 // Keeps is a quick test that a value needs no repair. r must be for a ROW. Keeps reports true only
 // if text is a valid object in which all fields of that ROW fit. fields is the caller's scanner for
 // the members of text.

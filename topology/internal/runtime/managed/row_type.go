@@ -15,13 +15,14 @@ import (
 // RowType checks that the results of a function are rows with the declared columns. It is safe for
 // concurrent use.
 type RowType struct {
+	row      *sqleval.Repairer
 	columns  map[string]*sqleval.Repairer
 	spelling *spelling
 }
 
 // NewRowType returns the check for the members of t, which is a ROW.
 func NewRowType(t types.Type) *RowType {
-	r := &RowType{columns: map[string]*sqleval.Repairer{}, spelling: spellingOf(t)}
+	r := &RowType{row: sqleval.NewRepairer(t), columns: map[string]*sqleval.Repairer{}, spelling: spellingOf(t)}
 	for _, m := range t.Members() {
 		r.columns[m.Name] = sqleval.NewRepairer(m.Type)
 	}
@@ -45,6 +46,9 @@ func (r *RowType) check(result *invoke.Result) error {
 		return errOwnKey
 	case len(value) == 0 || value[0] != '{':
 		return errNoRow
+	// Most functions write exactly the declared columns, which one pass confirms without a lookup.
+	case r.row.IsNormal(value):
+		return nil
 	}
 	return lazyjson.Members(value, r.checkField)
 }
