@@ -25,7 +25,7 @@ func TestOptionalValuesNeedNoRanking(t *testing.T) {
 				if err != nil {
 					return err.Error()
 				}
-				return fmt.Sprint(out)
+				return fmt.Sprintf("%x", out)
 			}
 			if got, want := outcome((*encoder).optional), outcome((*encoder).union); got != want {
 				t.Fatalf("seed %d: %v as %s gives %s, want %s", seed, value, m.root, got, want)

@@ -18,7 +18,8 @@ func (e *Encoder) EncodeRow(dst []byte, row []schema.Cell, headers []record.Head
 		return dst, false
 	}
 
-	out, ok := append(dst, e.prefix...), false
+	var ok bool
+	out := append(dst, e.prefix...)
 	if e.guided == nil {
 		out, ok = e.rows.EncodeRow(out, row)
 	} else {

@@ -41,7 +41,8 @@ func (s *Sink) NewSchemaEncoder(convert *format.Encoder, groups int) (e *SchemaE
 	if e.keys, err = s.key.encoder(); err != nil {
 		return nil, err
 	}
-	if e.values, err = s.value.encoder(); e.values != nil && convert != nil {
+	e.values, err = s.value.encoder()
+	if e.values != nil && convert != nil {
 		e.rows = newCellReader(convert, e.values, s.value.writer.Type())
 	}
 	return e, err
