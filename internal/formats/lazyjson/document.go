@@ -40,15 +40,6 @@ func RequireObject(data []byte) error {
 	return fmt.Errorf("expected a JSON object at byte %d, found %s", s.at, found)
 }
 
-// Lacks reports true only if a well-formed object has no member called name, and Members accepts its
-// depth. It searches the text without parsing it, so it often reports false although both hold.
-func Lacks(object, name []byte) bool {
-	// Such a name has no other spelling, unless the text has a \u.
-	isLiteral := IsPlain(name) && bytes.IndexByte(name, '/') < 0
-	return isLiteral && !bytes.Contains(object, name) && !bytes.Contains(object, []byte(`\u`)) &&
-		bytes.Count(object, []byte("{"))+bytes.Count(object, []byte("[")) <= maxDepth
-}
-
 // registryPrefixSize is the size of the magic byte 0 and the schema ID of the Confluent wire format.
 const registryPrefixSize = 5
 

@@ -44,16 +44,6 @@ var splices = []struct{ in, edits, want string }{
 	{`{ "a":1 }`, `a`, `{ }`},
 	{`{"a":1}`, `a;b=2`, `{"b":2}`},
 	{`{}`, `a.b.c=1;a.d=null;e.f;g=null`, `{"a":{"b":{"c":1},"d":null},"g":null}`},
-	{"{ \"a\": {} \n}", `b=2`, "{ \"a\": {},\"b\":2 \n}"},
-	{`{ }`, `b=2`, `{"b":2 }`},
-	{`{"a":1}`, `b`, `{"a":1}`},
-	{`{"\u0062":1}`, `b=2`, `{"\u0062":2}`},
-	{`{"x\/y":1}`, `value["x/y"]=2`, `{"x\/y":2}`},
-	{`{"x\ty":1}`, `value["x\ty"]=2`, `{"x\ty":2}`},
-	{
-		`{"a":` + strings.Repeat("[", 200) + strings.Repeat("]", 200) + "}", `b=2`,
-		"not JSON: expected at most 200 levels of nesting at byte 204",
-	},
 	{`{"a":null}`, `a.b=1`, `{"a":{"b":1}}`},
 	{`{"a":null}`, `a.b=null;c.d=null;a.e`, `{"a":null}`},
 	{`{"s":"secret","x":1,"x":2,"\u0073":"secret"}`, `s="*"`, `{"x":1,"x":2,"\u0073":"*"}`},
@@ -172,11 +162,6 @@ func FuzzSplice(f *testing.F) {
 			t.Fatalf("got %s, want %v", got, want)
 		}
 		checkMembers(t, tree, in, got)
-		// A space before the object makes Append scan it.
-		scanned, err := tree.Append(nil, append([]byte(" "), in...), values)
-		if err != nil || !bytes.Equal(scanned[1:], got) {
-			t.Fatalf("a scan gives %s, %v, want %s", scanned, err, got)
-		}
 		if again, err := tree.Append(nil, in, values); err != nil || !bytes.Equal(again, got) {
 			t.Fatalf("the second use of the tree gives %s, %v, want %s", again, err, got)
 		}

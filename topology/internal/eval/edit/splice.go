@@ -91,9 +91,6 @@ func (f *Field) Append(dst, object []byte, values []row.Value) (_ []byte, err er
 	if len(object) == 0 {
 		object = []byte("{}")
 	}
-	if f.isNewIn(object) {
-		return f.appendExtended(dst, object, values)
-	}
 	if err := f.locate(object); err != nil {
 		return nil, err
 	}
@@ -118,23 +115,6 @@ func (f *Field) Append(dst, object []byte, values []row.Value) (_ []byte, err er
 		return nil, err
 	}
 	return append(dst, object[from:]...), nil
-}
-
-// isNewIn reports whether f has one edited member, and a search shows that object lacks it. That is
-// the usual case for the result of a function.
-func (f *Field) isNewIn(object []byte) bool {
-	return len(f.children) == 1 && object[0] == '{' && object[len(object)-1] == '}' &&
-		lazyjson.Lacks(object, []byte(f.children[0].name()))
-}
-
-// appendExtended is Append for an object for which isNewIn is true. It needs no scan of the members.
-func (f *Field) appendExtended(dst, object []byte, values []row.Value) (_ []byte, err error) {
-	end := len(bytes.TrimRight(object[:len(object)-1], " \t\r\n"))
-	f.children[0].last = -1
-	if dst, err = f.appendMissing(append(dst, object[:end]...), end > len("{"), values); err != nil {
-		return nil, err
-	}
-	return append(dst, object[end:]...), nil
 }
 
 // locate fills f.members, and the field last of each child.
