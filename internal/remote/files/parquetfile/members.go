@@ -40,15 +40,15 @@ func newMembers(record *Node) *members {
 
 // find sets m.found for a valid object. The last of two members with one name wins.
 func (m *members) find(object []byte, p *Policy) error {
-	names, values, ok := m.lister.Listed(object)
-	if !ok {
-		names, values, ok = m.lister.List(object)
+	if m.lister.Listed(object) == nil {
+		m.lister.List(object)
 	}
-	if !ok {
+	listed := m.lister.Listed(object)
+	if listed == nil {
 		return lazyjson.Members(object, func(name, value []byte) error { return m.add(name, value, lazyjson.Unknown, p) })
 	}
-	for i, span := range values {
-		if err := m.add(names[i], span.In(object), span.Form, p); err != nil {
+	for i, span := range listed.Values {
+		if err := m.add(listed.Names[i], span.In(object), span.Form, p); err != nil {
 			return err
 		}
 	}
