@@ -59,3 +59,24 @@ func TestAnInvalidPrimaryKeyIsRefused(t *testing.T) {
 		wantError(t, err, want)
 	}
 }
+
+// The old row is read after the Kafka key, which is long enough here to reach it in shared memory.
+func TestDecodingTheKeyLeavesTheOldRowIntact(t *testing.T) {
+	const pipeline = "sources: {in: {topic: in, format: avro, envelope: debezium, table: true}}\n" +
+		"operators: {own: {from: in, filter: 'value.shop != \"b\"'}}\n" +
+		"sinks: {out: {from: own, topic: out, format: json}}"
+	const keySchema = `{"type":"record","name":"Key","fields":[{"name":"shop","type":"string"}]}`
+	r := newRig(t)
+	encode, encodeKey := r.avro("in-value", orderEvents), r.avro("in-key", keySchema)
+	deletion := func(shop string) record.Record {
+		row := map[string]any{"id": 1, "shop": shop}
+		return record.Record{
+			Key:   encodeKey(map[string]any{"shop": shop}),
+			Value: encode(map[string]any{"op": "d", "before": row, "after": row}),
+		}
+	}
+
+	r.start(pipeline, offline.Options{}).
+		run(deletion("a"), deletion("b"), deletion("the corner shop")).
+		want("out", "a", "the corner shop")
+}

@@ -240,14 +240,14 @@ func (o *Operator) convertColumns(
 
 // flattenedKey returns the key of a flattened event in the forms of column_types.
 func (o *Operator) flattenedKey(key []byte) (_ []byte, err error) {
-	o.decoded, err = o.envelope.Key(o.decoded[:0], key)
+	o.decodedKey, err = o.envelope.Key(o.decodedKey[:0], key)
 	if err != nil || o.keyColumns == nil {
-		return o.decoded, err
+		return o.decodedKey, err
 	}
 
-	converted, err := o.keyColumns.Row(o.decoded, nil)
+	converted, err := o.keyColumns.Row(o.decodedKey, nil)
 	if converted == nil {
-		return o.decoded, err
+		return o.decodedKey, err
 	}
 	return converted, nil
 }

@@ -67,14 +67,14 @@ func (o *Operator) typedKey(r *record.Record) (_ row.Value, err error) {
 	case o.csvKeys != nil:
 		text, err = o.csvKeys.Decode(r.Key)
 	case o.keys != nil:
-		o.decoded, err = o.keys.Decode(o.decoded[:0], r)
-		text = o.decoded
+		o.decodedKey, err = o.keys.Decode(o.decodedKey[:0], r)
+		text = o.decodedKey
 	case keyFormat == schemas.BytesKey:
-		o.decoded = logical.AppendBytes(o.decoded[:0], r.Key)
-		text = o.decoded
+		o.decodedKey = logical.AppendBytes(o.decodedKey[:0], r.Key)
+		text = o.decodedKey
 	case fixedwidth.IsFormat(keyFormat):
-		o.decoded, err = decodeBinaryKey(o.decoded[:0], keyFormat, r.Key)
-		text = o.decoded
+		o.decodedKey, err = decodeBinaryKey(o.decodedKey[:0], keyFormat, r.Key)
+		text = o.decodedKey
 	case o.source.Envelope == envelope.Flattened:
 		text, err = o.flattenedKey(r.Key)
 	}

@@ -50,8 +50,11 @@ type Operator struct {
 	// pays for those fields. It is nil for JSON, and without change events.
 	marks  *serde.Decoder
 	marked []byte
-	// decoded, unwrapped and canonical hold the intermediate forms of one key or value.
-	decoded, unwrapped, canonical []byte
+	// decodedValue is the last result of values. The change event points into it, and is still read
+	// after the key has been decoded.
+	decodedValue []byte
+	// decodedKey, unwrapped and canonical hold the other intermediate forms of one key or value.
+	decodedKey, unwrapped, canonical []byte
 	// converted and field are the scratch memory of convertDeclared and withMetadata.
 	converted, field []byte
 	// originals holds the headers of serde.Decoder.Original and Trace for the current record.
@@ -263,10 +266,10 @@ func (o *Operator) setHeaders(r *record.Record) {
 	}
 }
 
-// keepOriginal notes the payload that d has just decoded to o.decoded, and its trace, if a sink
+// keepOriginal notes the payload that d has just decoded to text, and its trace, if a sink
 // needs them.
-func (o *Operator) keepOriginal(d *serde.Decoder, b *record.Batch, r *record.Record) {
-	if h, needed := d.Original(b, r, o.decoded); needed {
+func (o *Operator) keepOriginal(d *serde.Decoder, b *record.Batch, r *record.Record, text []byte) {
+	if h, needed := d.Original(b, r, text); needed {
 		o.originals = append(o.originals, h)
 	}
 	if h, needed := d.Trace(b, r); needed {
@@ -303,14 +306,14 @@ func (o *Operator) value(b *record.Batch, r *record.Record) (value []byte, keep 
 	}
 	value = r.Value
 	if o.values != nil {
-		value, err = o.values.Decode(o.decoded[:0], r)
+		value, err = o.values.Decode(o.decodedValue[:0], r)
 		if errors.Is(err, serde.ErrSkipped) {
 			return nil, false, nil
 		} else if err != nil {
 			return nil, false, err
 		}
-		o.decoded = value
-		o.keepOriginal(o.values, b, r)
+		o.decodedValue = value
+		o.keepOriginal(o.values, b, r, value)
 	}
 	if o.envelope != nil {
 		var action envelope.Action
@@ -337,7 +340,7 @@ func (o *Operator) key(b *record.Batch, r *record.Record) ([]byte, error) {
 		return nil, err
 	}
 	if o.keys != nil {
-		o.keepOriginal(o.keys, b, r)
+		o.keepOriginal(o.keys, b, r, o.decodedKey)
 	}
 	if o.canonical, err = rowkey.AppendValue(o.canonical[:0], v); err != nil {
 		return nil, err
@@ -351,8 +354,8 @@ func (o *Operator) keyValue(r *record.Record) (row.Value, error) {
 	case o.source.typedKey != nil:
 		return o.typedKey(r)
 	case o.source.key.format == schemas.BytesKey:
-		o.decoded = logical.AppendBytes(o.decoded[:0], r.Key)
-		return row.FromJSON(o.decoded)
+		o.decodedKey = logical.AppendBytes(o.decodedKey[:0], r.Key)
+		return row.FromJSON(o.decodedKey)
 	case fixedwidth.IsFormat(o.source.key.format):
 		return o.fixedWidthKey(r.Key)
 	case o.keys != nil:
@@ -368,17 +371,17 @@ func (o *Operator) keyValue(r *record.Record) (row.Value, error) {
 }
 
 func (o *Operator) fixedWidthKey(key []byte) (_ row.Value, err error) {
-	o.decoded, err = decodeBinaryKey(o.decoded[:0], o.source.key.format, key)
+	o.decodedKey, err = decodeBinaryKey(o.decodedKey[:0], o.source.key.format, key)
 	if err != nil {
 		return row.Value{}, err
 	}
-	return row.FromJSON(o.decoded)
+	return row.FromJSON(o.decodedKey)
 }
 
 // envelopeKey decodes a JSON key, which may have an envelope of its own. It also accepts a key that
 // is not JSON, which a connector with a StringConverter writes.
 func (o *Operator) envelopeKey(key []byte) (row.Value, error) {
-	text, err := o.envelope.Key(o.decoded[:0], key)
+	text, err := o.envelope.Key(o.decodedKey[:0], key)
 	if err != nil {
 		return row.Value{}, err
 	}
@@ -391,11 +394,11 @@ func (o *Operator) envelopeKey(key []byte) (row.Value, error) {
 // schemaKey decodes a key that has a schema. Unless the key schema has several fields, an object
 // with one member gives the value of that member.
 func (o *Operator) schemaKey(r *record.Record) (row.Value, error) {
-	text, err := o.keys.Decode(o.decoded[:0], r)
+	text, err := o.keys.Decode(o.decodedKey[:0], r)
 	if err != nil {
 		return row.Value{}, err
 	}
-	o.decoded = text
+	o.decodedKey = text
 	if text[0] == '{' && o.source.KeyType.Kind == schema.Record {
 		if text, err = appendKeyFields(o.unwrapped[:0], text, o.source.KeyType); err != nil {
 			return row.Value{}, err
