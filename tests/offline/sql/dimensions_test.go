@@ -81,9 +81,6 @@ func TestWhichSnowflakesTakeFewerSteps(t *testing.T) {
 	}
 	const sums = "(SELECT payer AS id, MAX(amount) AS tier FROM payments GROUP BY payer)"
 	const groups = "(SELECT owner AS id, MAX(id) AS owner, SUM(balance) AS balance FROM accounts GROUP BY owner) a"
-	toSink := func(edits ...string) []string {
-		return append(edits, "t.tier, SUM(a.balance)", "a.id, t.tier", "GROUP BY t.tier", "")
-	}
 	const ranking = "QUALIFY ROW_NUMBER() OVER (PARTITION BY t.tier ORDER BY a.balance) = 1"
 	for name, c := range map[string]struct {
 		edit           []string
@@ -98,11 +95,10 @@ func TestWhichSnowflakesTakeFewerSteps(t *testing.T) {
 		"a key that can fail":      {[]string{"= o.tier", "= 6 / o.tier"}, false, false},
 		"ON that can fail":         {[]string{"= a.owner", "= a.owner AND 6 / o.tier > 1"}, false, false},
 		"WHERE that can fail":      {[]string{"WHERE", "WHERE 6 / o.tier > 1 AND"}, true, false},
-		"no group":                 {toSink(), true, true},
+		"no group":                 {[]string{"t.tier, SUM(a.balance)", "a.id, t.tier", "GROUP BY t.tier", ""}, false, false},
 		"a ranking":                {[]string{"SUM", "", "GROUP BY t.tier", ranking}, true, true},
-		"groups as facts":          {toSink("accounts a", groups), false, true},
-		"a filtered dimension":     {toSink("a.balance > 3000", "t.tier > 1"), true, true},
-		"a sink with the time":     {toSink("t.tier, SUM(a.balance)", "a.id, UNIX_TIMESTAMP()"), false, false},
+		"groups as facts":          {[]string{"SUM", "", "GROUP BY t.tier", ranking, "accounts a", groups}, false, true},
+		"a ranking with the time":  {[]string{"SUM(", "UNIX_TIMESTAMP() + (", "GROUP BY t.tier", ranking}, false, false},
 		"the last row wins":        {[]string{"SUM", "", "GROUP BY t.tier", ""}, false, false},
 		"a table from a stream":    {[]string{"owners t", sums + " t"}, false, false},
 		"a shared topic":           {[]string{"SELECT", "INSERT INTO res SELECT * FROM owners; SELECT"}, false, false},

@@ -226,70 +226,29 @@ func TestRandomSinksOfFactsKeepTheirRowsThroughEdits(t *testing.T) {
 	}
 }
 
-// filteredFacts returns a job whose join has skipped rows, and its script.
-func filteredFacts(t *testing.T) (*bankJob, factScript) {
-	job := newBank(t, 1)
-	s := newFactScript(job)
-	s.clauses = []string{
-		"CREATE VIEW v AS SELECT a.id, a.balance FROM accounts a JOIN owners o ON o.id = a.owner",
-		"WHERE a.balance > 4000; INSERT INTO res SELECT id, balance FROM @v;", "",
+// Neither edit may write the rows of v again, because the second INSERT has the same keys.
+func TestAWiderConditionLeavesTheRowsOfAnotherWriter(t *testing.T) {
+	const view = "CREATE VIEW v AS SELECT a.id, a.balance FROM accounts a JOIN owners o ON o.id = a.owner " +
+		"WHERE a.balance > %d; INSERT INTO res SELECT id, balance FROM v;%s"
+	const other = "INSERT INTO res SELECT id, -1 FROM accounts;"
+	job, model := newBank(t, 1), newBank(t, 1)
+	text := func(least int, more string) string {
+		return factScript{clauses: []string{fmt.Sprintf(view, least, more), ""}}.text(job)
 	}
-	job.start(s.text(job))
-	if _, filters := job.starRules(); !filters {
-		t.Fatal("the join skips no rows")
-	}
-	job.feed(30)
-	job.commit()
-	return job, s
-}
+	job.start(text(6000, ""))
+	model.start(rulesOff + text(6000, ""))
+	job.feed(40)
+	model.follow(job)
 
-func TestAJoinGetsItsSkippedRowsBackWithoutWritingThem(t *testing.T) {
-	for _, addition := range factAdditions[:3] {
-		job, s := filteredFacts(t)
-		written := len(job.Output("res"))
-		s.additions = []string{addition}
-		_, err := job.edit(s.text(job))
+	job.dropsState, model.dropsState = true, true
+	for _, next := range []string{text(6000, other+"INSERT INTO sibling SELECT * FROM v;"), text(2000, other)} {
+		_, err := job.edit(next)
 		must(t, err)
-		job.commit()
-
-		if _, filters := job.starRules(); filters || len(job.Output("audit")) > 0 {
-			t.Errorf("%s: the join skips rows: %t; audit has %v", addition, filters, job.Output("audit"))
-		}
-		// Only the second INSERT has keys of three digits.
-		for _, r := range job.Output("res")[written:] {
-			if len(r.Key) < len(`{"k":100}`) {
-				t.Errorf("%s: the row %s was written again", addition, r.Key)
-			}
-		}
-
-		// A new sink gets the stored results of the join, which must be complete.
-		s.clauses[1] = strings.Replace(s.clauses[1], "4000", "0", 1) + "INSERT INTO sibling SELECT * FROM v;"
-		_, err = job.edit(s.text(job))
+		_, err = model.edit(rulesOff + next)
 		must(t, err)
-		fresh := newBank(t, 0)
-		fresh.start(rulesOff + s.text(job))
-		fresh.follow(job)
-		if got, want := compactedTopic(job.Job, "sibling"), compactedTopic(fresh.Job, "sibling"); !maps.Equal(got, want) {
-			t.Errorf("%s: sibling has %v, want %v", addition, got, want)
-		}
+		model.follow(job)
 	}
-}
-
-// A backfill would drop those records, and the shared topic would never get their changes.
-func TestAJoinWithRecordsInFlightGetsItsSkippedRowsBackLater(t *testing.T) {
-	job, s := filteredFacts(t)
-	for !job.HasInFlight() {
-		job.feedWithCrashes()
+	if got, want := compactedTopic(job.Job, "res"), compactedTopic(model.Job, "res"); !maps.Equal(got, want) {
+		t.Errorf("res has %v, want %v", got, want)
 	}
-	s.additions = factAdditions[:1]
-	for _, wantsFilter := range []bool{true, false} {
-		o := job.options(s.text(job))
-		o.Groups = job.Options().Groups
-		must(t, job.Restart(o))
-		if _, filters := job.starRules(); filters != wantsFilter {
-			t.Errorf("the join skips rows: %t", filters)
-		}
-		job.commit()
-	}
-	job.expectRowsOf(rulesOff + s.text(job))
 }

@@ -94,7 +94,7 @@ func TestWhichJoinsFormAStar(t *testing.T) {
 		"inner joins":              {[]string{"LEFT JOIN", "JOIN"}, "1 1 1"},
 		"a computed key":           {[]string{"t.id = a.id", "t.id = COALESCE(a.owner, a.id)"}, "3"},
 		"a table from a stream":    {[]string{"owners t", sums + " t"}, "3"},
-		"a key of a dimension":     {[]string{"b.id = a.owner", "b.id = t.tier"}, "1 2"},
+		"a key of a dimension":     {[]string{"b.id = a.owner", "b.id = t.tier"}, "2 1"},
 		"a key that can fail":      {[]string{"b.id = a.owner", "b.id = 6 / a.owner"}, "2"},
 		"a further condition":      {[]string{"b.id = a.owner", "b.id = a.owner AND b.id < a.id"}, "2"},
 		"a computed column":        {[]string{"a.balance, o.tier", "a.balance, COALESCE(o.tier, 1) AS tier"}, "1 2"},
@@ -660,14 +660,14 @@ func TestEveryCommittedRecordOfAStarWasTrue(t *testing.T) {
 		if sendsBadRows {
 			fallible := fallibleCopies[random.IntN(len(fallibleCopies))]
 			query.text = tableName.ReplaceAllString(query.text, fallible)
-			if random.IntN(3) > 0 { // a fact that can fail rules the star out
+			if random.IntN(3) > 0 { // a fact that can fail keeps the first join out of the star
 				query.text = strings.ReplaceAll(query.text, tableName.ReplaceAllString(fact, fallible), fact)
 				soundTopic = "t"
 			}
 		}
 		r := startTruthRun(t, random, "0", "a", query)
 		r.sendsBadRows, r.soundTopic = sendsBadRows, soundTopic
-		if hasStar(r.Job) != strings.Contains(query.text, fact) {
+		if (sizesOfStars(r.Job) == "2") != strings.Contains(query.text, fact) {
 			t.Fatalf("the job has %q", r.Shortcuts())
 		}
 		for range truthRounds {

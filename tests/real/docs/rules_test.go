@@ -29,11 +29,11 @@ var ruleEffects = map[string]string{
 	"compare_in_join": "For ´WHERE n = (SELECT MAX ...)´ and similar comparisons, a new value revises only the rows " +
 		"whose result it changes",
 	"dimensions_first": "[Joins the tables](optimizer.md#joins-by-primary-keys) that a large table refers to with each " +
-		"other first",
+		"other first, if only aggregates or rankings read the result",
 	"filter_before_join": "With ´prune_state´, a join [does not store the rows](optimizer.md#pruning-stored-records) " +
 		"that a condition of its own ´SELECT´ rules out",
 	"filter_fact": "Tests a condition on one table [before its joins](optimizer.md#joins-by-primary-keys) by " +
-		"primary keys",
+		"primary keys, if only aggregates or rankings read the result",
 	"filter_in_join": "An inner join of two tables forms only [the pairs that pass ´WHERE´]" +
 		"(optimizer.md#conditions-behind-a-join)",
 	"fold_before_sets": "With aligned checkpoints, a window adds up each batch of rows before ´ROLLUP´, ´CUBE´ or " +

@@ -11,9 +11,10 @@ import (
 // The SQL front end provides that order, and reordered.go compiles it as one of Graph.Reordered. A
 // running job keeps the order in which it has stored its state.
 //
-// An edit can rule the cheaper order out, as a TTL does. A backfill then computes the joins in the
-// written order, and rewrites the topics of their readers. So a new job takes the cheaper order only
-// if that would harm no output. shortcut.TakeDimensionsFirst has the exact conditions.
+// A new job takes the cheaper order only if aggregates or rankings read all such joins. That order
+// gives the last join another join key: a.code instead of b.city in the example. A sink that read the
+// join directly would depend on that key. A later edit could change the key, and a backfill cannot
+// correct the rows of every kind of sink. shortcut.TakeDimensionsFirst has the exact conditions.
 //
 // Example of dimensions_first:
 //

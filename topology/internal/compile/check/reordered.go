@@ -12,8 +12,7 @@ import (
 // In the query below, no condition connects the first two tables, so the written order would store
 // all their pairs. The SQL front end provides other orders, and this file compiles each into a
 // graph of its own. The state of a running job fits only the join order that stored it, so
-// topology.GraphFor chooses among the graphs when the job starts. In the new order, b depends only on
-// c, so the rule of dimensions.go applies too.
+// topology.GraphFor chooses among the graphs when the job starts.
 //
 // Example of reorder_joins:
 //
@@ -38,10 +37,10 @@ import (
 //
 //	shops.rows <- shops
 //	cities.rows <- cities
-//	report-join-b-early <- cities.rows, shops.rows
-//	report-join-b-early.rows <- report-join-b-early, cities.rows
-//	report-join-b <- shops.rows, report-join-b-early.rows
-//	report-join-b.rows <- report-join-b, shops.rows
+//	report-join-c <- shops.rows, cities.rows
+//	report-join-c.rows <- report-join-c, shops.rows
+//	report-join-b <- report-join-c.rows, shops.rows
+//	report-join-b.rows <- report-join-b, report-join-c.rows
 
 // offerReordered compiles each alternative join order, and adds its graph to Graph.Reordered. It
 // leaves an order out if that does not compile.

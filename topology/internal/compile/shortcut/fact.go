@@ -17,9 +17,8 @@ import (
 // tested before its join, so that the facts which refer to a failing row have no stored result.
 //
 // An edit to seats > 50 would need the skipped shops. The table before the join still has all rows,
-// whether it is that of a source or of a group, so a backfill can compute the joins again. The edit
-// recomputes the readers and rewrites the topics with or without the shortcut. A new join takes it
-// only if recomputing the joins as well harms no output; see isFreeToRecompute.
+// whether it is that of a source or of a group, so a backfill can compute the joins again. A new
+// join takes the shortcut only if such an edit recomputes its readers anyway; see isFreeToRecompute.
 //
 // Example of filter_fact:
 //
@@ -79,24 +78,23 @@ func (g *graph) filterSide(o *dag.OperatorNode, side int) (offers []offer) {
 		s.OfTable = true
 		// A further reader of a view would need the skipped rows. The backfill must then give the present
 		// readers the same results, and the join should get the rows back before that is impossible.
-		// The same holds for any condition before a sink, whose edit needs no backfill of its own.
 		s.Off = !g.isFreeToRecompute(o) || c.behindView && !g.recomputesUnnoticed(o)
-		s.Retires = c.behindView && !g.canRecompute(o) ||
-			!g.feedsOnlyAggregates(g.lastJoin(o)) && !g.backfillsSafely(o)
+		s.Retires = c.behindView && !g.canRecompute(o)
 		offers = append(offers, offer{Shortcut: s})
 	}
 	return offers
 }
 
 // TakeDimensionsFirst reports whether a new job may run some joins of facts after their dimensions
-// have been joined with each other. A backfill must be free to restore the written order. Unless
-// only aggregates read a join, its facts must also be the rows of a source: a group or a ranking
-// often has fewer rows than the dimensions, and joining those first would then store more.
+// have been joined with each other. A backfill must be free to restore the written order. Before a
+// ranking, the facts must also be the rows of a source: a group or another ranking often has fewer rows
+// than the dimensions, and joining those first would then store more.
 func TakeDimensionsFirst(g *dag.Graph, joins []string) bool {
 	indexed := newGraph(g)
 	return !slices.ContainsFunc(joins, func(name string) bool {
 		o := g.Operator(name)
-		return !indexed.isFreeToRecompute(o) || !indexed.feedsOnlyAggregates(indexed.lastJoin(o)) && !indexed.joinsSource(o)
+		gains := indexed.feedsOnly(indexed.lastJoin(o), isAggregate) || indexed.joinsSource(o)
+		return !gains || !indexed.isFreeToRecompute(o)
 	})
 }
 
@@ -112,27 +110,19 @@ func (g *graph) joinsSource(o *dag.OperatorNode) bool {
 	return left == nil || joinsByRowKey(left) && g.joinsSource(left)
 }
 
-// isFreeToRecompute reports whether a backfill can compute the join o again without harm to any
-// output. If the last join of the FROM clause feeds only aggregates, an edit of the clause
-// recomputes those anyway. Any other reader must get the rows that it has already, and each sink
-// must replace its rows by their keys, so that writing them again changes nothing.
+// isFreeToRecompute reports whether a backfill can compute the join o again without an effect on
+// any output. The last join of the FROM clause must feed only aggregates and rankings, which an edit of
+// the clause recomputes anyway. No reader may notice that the join forms a pair only after the edit,
+// instead of when its rows arrived (seesLatePairs).
+//
+// A sink that reads the joins does not qualify. An edit of its WHERE needs no backfill, and is accepted
+// even if the topic must not be rewritten, as with a second writer or a service.
 func (g *graph) isFreeToRecompute(o *dag.OperatorNode) bool {
-	return g.backfillsSafely(o) &&
-		(g.feedsOnlyAggregates(g.lastJoin(o)) || g.recomputesUnnoticed(o) && g.sinksReplaceRows(o))
-}
-
-// backfillsSafely reports whether a backfill can compute the join o and the state downstream, and
-// no reader would notice that a pair forms only after the edit, instead of when its rows arrived.
-func (g *graph) backfillsSafely(o *dag.OperatorNode) bool {
-	return g.canRecompute(o) && !g.seesLatePairs(o)
-}
-
-// sinksReplaceRows reports whether each sink downstream of o writes rows by their keys.
-func (g *graph) sinksReplaceRows(o *dag.OperatorNode) bool {
-	reached := g.downstream(o)
-	return !slices.ContainsFunc(g.Sinks, func(k dag.SinkNode) bool {
-		return slices.ContainsFunc(k.From, func(name string) bool { return reached[name] }) && !g.WritesRows(&k)
-	})
+	if !g.canRecompute(o) || g.seesLatePairs(o) {
+		return false
+	}
+	last := g.lastJoin(o)
+	return g.feedsOnly(last, isAggregate) || g.feedsOnly(last, isAggregateOrRanking) && g.recomputesUnnoticed(o)
 }
 
 // canRecompute reports whether a backfill can compute the join o and the state downstream of it. The
@@ -197,12 +187,18 @@ func (g *graph) isMadeOfSourceTables(o *dag.OperatorNode) bool {
 	return true
 }
 
-// feedsOnlyAggregates reports whether each path from o leads through maps and filters to an aggregate.
-func (g *graph) feedsOnlyAggregates(o *dag.OperatorNode) bool {
+// feedsOnly reports whether each path from o leads through maps and filters to a wanted operator.
+func (g *graph) feedsOnly(o *dag.OperatorNode, isWanted func(*dag.OperatorNode) bool) bool {
 	return !slices.ContainsFunc(g.readers[o.Name], func(reader *dag.OperatorNode) bool {
 		if isMap(reader) || isFilter(reader) {
-			return !g.feedsOnlyAggregates(reader)
+			return !g.feedsOnly(reader, isWanted)
 		}
-		return reader == nil || reader.Op != dag.Aggregate
+		return reader == nil || !isWanted(reader)
 	})
+}
+
+func isAggregate(o *dag.OperatorNode) bool { return o.Op == dag.Aggregate }
+
+func isAggregateOrRanking(o *dag.OperatorNode) bool {
+	return isAggregate(o) || o.Op == dag.TopN && !o.Compiled.Traits.Ranked.OnlyRekeys
 }

@@ -79,11 +79,10 @@ func narrowJoin(g *graph, o *dag.OperatorNode) []offer {
 }
 
 // selectsUnused reports whether a map behind o and its filters copies a column that nothing uses.
-// For a join among dimensions, that map is behind the next join.
 // Without such a view, a join could drop only its keys, which is not worth a backfill after an edit.
 func (g *graph) selectsUnused(o *dag.OperatorNode) bool {
 	return slices.ContainsFunc(g.readers[o.Name], func(reader *dag.OperatorNode) bool {
-		if isFilter(reader) || joinsByRowKey(reader) {
+		if isFilter(reader) {
 			return g.selectsUnused(reader)
 		}
 		return isMap(reader) && unusedCopies(reader, g.used.streams[reader.Name]) != nil

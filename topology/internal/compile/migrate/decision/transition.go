@@ -63,11 +63,6 @@ type History struct {
 	// It is set for a join whose shortcut no longer fits, and for a broadcast lookup with an
 	// unfinished backfill. It is nil otherwise.
 	ApartFromPairs *Transition
-	// ApartFromRows is the same for a join of tables that has lost its state only because it has
-	// skipped input rows. GetsSkippedRows is true if such a join continues, and a scan sends it those
-	// rows; see recompute/skipped_rows.go.
-	ApartFromRows   *Transition
-	GetsSkippedRows bool
 }
 
 // Name returns the step's current name, or its stored name if it was removed.

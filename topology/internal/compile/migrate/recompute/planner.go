@@ -37,13 +37,6 @@ func reconcileTables(before, now *blueprint.Blueprint, list decision.List) Obsta
 	abandonBackfill(before, now, list)
 
 	planned, blocked := bestBackfill(before, now, list, nil)
-	if kept, ok := keepingSkippers(list); ok {
-		other, further := bestBackfill(before, now, kept, nil)
-		if further == nil && (blocked != nil || losses(other) < losses(planned)) {
-			copy(list, kept)
-			planned, blocked = other, nil
-		}
-	}
 	if blocked == nil {
 		// Joins that share their state as a star must be computed together; see stars.go.
 		copy(list, withWholeJoins(before, now, list, planned))
@@ -144,7 +137,7 @@ func planBackfill(
 			}
 		}
 	}
-	return p.list, append(blocked, p.scannedSkippers()...)
+	return p.list, blocked
 }
 
 // operator adds o to the backfill if it needs one. It returns an error if no backfill can compute
@@ -174,8 +167,6 @@ func (p *planner) operator(o *dag.OperatorNode) error {
 	// for a verb that handles each row alone, such as a filter.
 	case !o.Keyed && recomputed != "" && (o.Unpacks || !o.PassesTable()):
 		return fmt.Errorf("%s reads the changes of %s as a stream", p.name(o.Name), p.name(recomputed))
-	case intact && p.list.To(o.Name).History.GetsSkippedRows:
-		return p.sendSkippedRows(o)
 	// There is no state to compute.
 	case !o.Keyed || intact:
 	// windows.go and lookups.go explain the next two cases.

@@ -34,9 +34,9 @@ func continueShortcuts(before, now *blueprint.Blueprint, list decision.List) {
 		// An operator must keep a shortcut only if it continues with state that was stored under
 		// that shortcut. That includes a lookup that keeps nothing but its waiting records, because
 		// their keys depend on the shortcut. It does not include a join that matches all its rows
-		// again anyway (PairsAnew), or one that gets its skipped rows back.
+		// again anyway (PairsAnew).
 		t := cmp.Or(list.Continued(s.Operator), setup.HoldingLookup(list, s))
-		if t == nil || setup.PairsAnew(list, s) || s.OfTable && t.History.GetsSkippedRows {
+		if t == nil || setup.PairsAnew(list, s) {
 			continue
 		}
 
@@ -77,20 +77,16 @@ func continueShortcuts(before, now *blueprint.Blueprint, list decision.List) {
 // Suppose that an edit gives a TTL to a reader of a join that has dropped columns. Once rows have
 // expired, an edit that needs those columns would lose results. So the join gets them back now.
 func withWholeJoins(before, now *blueprint.Blueprint, list, planned decision.List) decision.List {
-	var joins, skippers []string
+	var joins []string
 	for _, s := range inspect.OfferedShortcuts(now) {
 		if t := planned.Continued(s.Operator); s.Retires && t != nil && hasOmitted(before.Operator(t.From), s) {
 			joins = append(joins, s.Operator)
-			if s.OfTable {
-				skippers = append(skippers, s.Operator)
-			}
 		}
 	}
 
 	planned, extended := extendBackfill(before, now, list, planned, joins)
 	if !extended {
 		joins = nil
-		list, planned = withSkippedRows(before, now, list, planned, skippers)
 	}
 	if ofStars := joinsToCompute(before, now, planned); ofStars != nil {
 		planned, _ = extendBackfill(before, now, list, planned, append(joins, ofStars...))

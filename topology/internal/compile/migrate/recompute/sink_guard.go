@@ -78,14 +78,10 @@ func (p *planner) mayChangeNotation(in sinkInput) bool {
 // They are if they compute the same key from the same source, or if both keys are objects with the
 // same names and types.
 func (p *planner) sameNotation(stored, current string) bool {
-	return p.sameKeys(stored, current) ||
-		sinkkeys.SameTypedColumns(p.before.Operator(stored).Key, p.now.Operator(current).Key)
-}
-
-// sameKeys reports whether a stored table and a current one compute the same key from the same source.
-func (p *planner) sameKeys(stored, current string) bool {
-	keys := diff.CompareKeys(p.before, p.now, p.before.Operator(stored), p.now.Operator(current))
-	return keys == diff.KeyComparison{} && firstSource(p.before, stored) == firstSource(p.now, current)
+	was, is := p.before.Operator(stored), p.now.Operator(current)
+	unchanged := diff.CompareKeys(p.before, p.now, was, is) == diff.KeyComparison{}
+	return unchanged && firstSource(p.before, stored) == firstSource(p.now, current) ||
+		sinkkeys.SameTypedColumns(was.Key, is.Key)
 }
 
 // firstSource returns the source that lies upstream along the first input of each step, which is

@@ -266,11 +266,6 @@ func (p *planner) misreadsFormerKeys(in sinkInput) bool {
 	if was == nil || p.tables[in.table] != recomputedTable || p.sameKeyLayout(was, p.now.Operator(in.table)) {
 		return false
 	}
-	// The results of a join by a foreign key have the keys of its left rows, whatever its own key.
-	two := p.now.Graph().Operator(stepname.Owner(in.table)).Compiled.TwoInputs
-	if two != nil && two.ByLeftKey && p.sameKeys(was.Name, in.table) {
-		return false
-	}
 	return slices.ContainsFunc(p.now.Graph().Sinks, func(s dag.SinkNode) bool {
 		return s.Name == in.Name && s.Inputs[0].Key != nil
 	})

@@ -9,7 +9,7 @@ import (
 )
 
 // This file runs the rules, in four rounds: the verdict on the state and the key, the rules of
-// OnStep, those of OnInputs, and the rules for the rows and pairs that a join has skipped.
+// OnStep, those of OnInputs, and the rule of join_has_the_pairs_it_needs.go.
 //
 // ../../doc.go defines "transition".
 
@@ -77,7 +77,6 @@ func Apply(c *decision.Comparison, sameKeys func(operator string) bool) {
 		list: c.List, initial: slices.Clone(c.List), respelledKeys: c.RespelledKeys,
 		paths: newRecordPaths(c.Before, c.Now),
 	})
-	judgeSkippedRows(c)
 	judgePairings(c)
 }
 

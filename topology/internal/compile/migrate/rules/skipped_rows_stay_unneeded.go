@@ -21,32 +21,15 @@ import (
 // make them again from its stored rows; see join_has_the_pairs_it_needs.go.
 func (OnStep) SkippedRowsStayUnneeded(p diff.Pair, _ *decision.Transition) string {
 	needed := diff.NeededSkips(p.Now, p.Was, p.Is)
-	i := slices.IndexFunc(needed, (*skip.Rows).OfInput)
-	if i < 0 || joinsTables(p) {
+	switch i := slices.IndexFunc(needed, (*skip.Rows).OfInput); {
+	case i < 0:
 		return ""
-	}
-	return fmt.Sprintf("with optimizer.prune_state, "+lacksSkipped, needed[i])
-}
-
-// joinsTables reports whether both sides of the stored step are tables. Any rows that it has skipped
-// were then skipped by the shortcut filter_fact, which needs no setting.
-func joinsTables(p diff.Pair) bool { return len(p.Was.Mirrors) == len(dag.SideNames) }
-
-// judgeSkippedRows applies SkippedRowsStayUnneeded to the joins of tables. It runs after the other
-// rules, so that the transition which it saves in History.ApartFromRows has passed them.
-func judgeSkippedRows(c *decision.Comparison) {
-	for i, p := range c.Pairs {
-		verdict := c.List[i]
-		if !verdict.Continues() || !joinsTables(p) ||
-			!slices.ContainsFunc(diff.NeededSkips(p.Now, p.Was, p.Is), (*skip.Rows).OfInput) {
-			continue
-		}
-
-		c.List[i].GiveUp("SkippedRowsStayUnneeded",
-			"it has skipped the rows that fail a condition, and may now need them")
-		if !slices.ContainsFunc(p.Was.Skips, func(rows skip.Rows) bool { return !rows.OfInput() }) {
-			c.List[i].History.ApartFromRows = &verdict
-		}
+	// Both sides are tables, so the rows were skipped by another shortcut, filter_fact. That tests a
+	// condition on one table before its join, and has its own message.
+	case len(p.Was.Mirrors) == len(dag.SideNames):
+		return "it has skipped the rows that fail a condition, and may now need them"
+	default:
+		return fmt.Sprintf("with optimizer.prune_state, "+lacksSkipped, needed[i])
 	}
 }
 
