@@ -165,7 +165,9 @@ func (f *Flink) settings(dir string) map[string]string {
 
 		"parallelism.default":   fmt.Sprint(f.rig.setup.parallelism * f.rig.setup.instances),
 		"pipeline.object-reuse": "true", "restart-strategy.type": "none", "io.tmp.dirs": dir,
-		"rest.bind-address": "127.0.0.1", "rest.address": "127.0.0.1", "rest.bind-port": "0",
+		// Flink otherwise refuses a query for which it cannot derive the key of the sink.
+		"table.exec.sink.require-on-conflict": "false",
+		"rest.bind-address":                   "127.0.0.1", "rest.address": "127.0.0.1", "rest.bind-port": "0",
 		"state.backend.type": "hashmap", "taskmanager.memory.managed.size": "128m",
 
 		"table.local-time-zone": "UTC",
