@@ -11,7 +11,7 @@
   <dependencies>
     <dependency>
       <groupId>org.apache.iceberg</groupId>
-      <artifactId>iceberg-flink-runtime-2.1</artifactId> <!-- there is none for Flink 2.2 -->
+      <artifactId>iceberg-flink-runtime-2.1</artifactId> <!-- there is none for a later Flink -->
       <version>1.12.0</version>
     </dependency>
     <dependency>
