@@ -112,10 +112,22 @@ func (c *Node) endTerm(ctx context.Context, err error) error {
 	lost := (*failure.LostCheckpointError)(nil)
 	alone := failure.IsLocal(err) || seek.IsRefusal(err) || errors.As(err, &lost) && lost.OtherVersion()
 	if cannotRun(err) && !alone {
-		c.registry.endJob(failure.ToFault(c.opts.Settings.Instance, err))
+		c.endJob(ctx, err)
 	}
 	c.end(err)
 	return err
+}
+
+// endJob tells the other instances why the job ends. It first waits for those that are still
+// connecting, for cluster.wait at most. Once the majority has exited, nobody could tell them.
+func (c *Node) endJob(ctx context.Context, cause error) {
+	own := c.opts.Settings.Instance
+	// An error only ends the wait. The instances that are connected by then still get the cause.
+	_, _ = c.gather(ctx, c.settings.Wait, func(all []*remote) bool {
+		connecting, _ := c.registry.missing(own, c.raft.Status().Servers, all)
+		return connecting == 0 || c.opts.Shutdown.Requested()
+	})
+	c.registry.endJob(failure.ToFault(own, cause))
 }
 
 // expected returns the other instances that this coordinator waits for before its next attempt.

@@ -206,10 +206,13 @@ func (r *registry) gather(ctx context.Context, wait time.Duration, enough func([
 	}
 }
 
-// endJob tells all connected instances why the job ends.
+// endJob tells all connected instances why the job ends. It tells them at the same time, because
+// this instance loses its leadership and its connections once a majority has exited.
 func (r *registry) endJob(f control.Fault) {
 	all, _ := r.present()
+	var telling sync.WaitGroup
 	for _, m := range all {
-		m.endJob(f)
+		telling.Go(func() { m.endJob(f) })
 	}
+	telling.Wait()
 }
