@@ -17,7 +17,6 @@ const (
 	Encode   = ".encode"
 	Merge    = ".merge"
 	Order    = ".order"
-	Right    = ".right"
 	Rows     = ".rows"
 	Sequence = ".sequence"
 )

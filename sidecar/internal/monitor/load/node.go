@@ -3,7 +3,6 @@ package load
 import (
 	"slices"
 
-	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/topology"
 )
@@ -53,9 +52,7 @@ func nodesOf(g *jobstatus.Graph, plan *topology.Plan) []node {
 	for i, step := range plan.Steps {
 		if n := byID[idOf(step.Owner)]; n != nil {
 			n.steps = append(n.steps, i)
-			asks := step.Name == n.ID+stepname.Ask
-			// The right side of a star join follows the step that asks it.
-			if step.Combiner || asks || step.Name == n.ID+stepname.Right && n.entrances != nil {
+			if step.Entrance {
 				n.entrances = append(n.entrances, i)
 			}
 			if n.Kind == jobstatus.SourceNode && (step.Role == topology.RoleDecode || step.Role == topology.RoleTime) {

@@ -30,7 +30,7 @@ func (p *planner) combine(o *dag.OperatorNode, inputs []*stream, v dag.Validatio
 	for i, in := range inputs {
 		inputs[i] = p.append(in, physical.Step{
 			Name: o.Name + stepname.Combine, Role: dag.RoleCombine, Does: "pre-aggregate the keys that repeat in a batch",
-			New: build, Combiner: true,
+			New: build, Combiner: true, Entrance: true,
 		})
 		// Remove the on_error policies that append has just noted for the step.
 		p.rejects = p.rejects[:len(p.rejects)-1] // a combiner rejects nothing

@@ -70,8 +70,9 @@ func (p *planner) dimension(l *star.Layout, i int, fact *stream) *stream {
 	p.owner = o.Owner()
 	left := &o.Sides[verb.Left]
 
-	ask := func() step.Func { return l.Ask(i) }
-	questions := p.append(fact, factStep(o.Name+stepname.Ask, "take the changes of the foreign key", ask))
+	ask := factStep(o.Name+stepname.Ask, "take the changes of the foreign key", func() step.Func { return l.Ask(i) })
+	ask.Entrance = true
+	questions := p.append(fact, ask)
 	questions.shape = left.Shape
 	questions = p.append(questions, physical.Step{
 		Name: o.Name + ".left", Role: dag.RoleSide, Does: "key " + left.Key.String() + " as the left input",
@@ -81,8 +82,13 @@ func (p *planner) dimension(l *star.Layout, i int, fact *stream) *stream {
 	questions.route = unrouted
 
 	// meet adds the step of the right side, the exchange, and last the verb, which markStar marks.
+	first := len(p.plan.Steps)
 	answers := p.meet(o, questions)
 	p.markStar(func(s *dag.StepSetup) { s.Answer = l.Answers(i) })
+	for j := first; j < len(p.plan.Steps); j++ {
+		st := &p.plan.Steps[j]
+		st.Entrance = st.Role == dag.RoleSide
+	}
 	return answers
 }
 

@@ -176,6 +176,9 @@ type Step struct {
 	KeepsChangesWhole bool
 	// Combiner is true if the step pre-aggregates the input of the step that it leads to.
 	Combiner bool
+	// Entrance is true if the step counts the input of an operator whose verb gets only a part of
+	// it. That holds for a combiner, and for both sides of a join in a star.
+	Entrance bool
 	// Backfill is set for a table whose stored rows go to new or changed readers.
 	Backfill *backfill.Scan
 	// VersionsOf names the source whose table enters a join with at: as_of through this step. If
