@@ -196,3 +196,16 @@ func TestStopWithASavepoint(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestASavepointHasItsKind(t *testing.T) {
+	for name, want := range map[string]string{
+		"upgrade-20270109-101500-abcd":    "upgrade",
+		"upgrade-checkpoint-7-0123abcd":   "upgrade",
+		"upgrade-by-hand":                 "manual",
+		"before-change-0000000007-0123ab": "automatic",
+	} {
+		if got := (savepointLine{Name: name}).kind(); got != want {
+			t.Errorf("%s is of the kind %s, want %s", name, got, want)
+		}
+	}
+}

@@ -19,8 +19,9 @@ import (
 
 // This file builds and prints the reports of weir savepoint. A savepoint is manual if a user has
 // made it, scheduled if the job makes it periodically (savepoints.every), and automatic if the job
-// has made it by itself before an edit or a rebuild. An automatic savepoint only refers to a
-// checkpoint at first, and gets files of its own when it is first used; see checkpoint.Automatic.
+// has made it by itself before an edit or a rebuild. An upgrade's savepoint is a kind of its own. An
+// automatic savepoint only refers to a checkpoint at first, and gets files of its own when it is
+// first used; see checkpoint.Automatic.
 
 // savepointLine is one savepoint in a list. Taken is the time of its checkpoint, and Created is
 // when the savepoint was made. Weir is the version that made it. Entries counts the key-value pairs
@@ -43,11 +44,13 @@ type savepointLine struct {
 }
 
 func (l savepointLine) kind() string {
-	if l.Scheduled {
+	switch {
+	case l.Scheduled:
 		return "scheduled"
-	}
-	if checkpoint.IsAutomatic(l.Name) {
+	case checkpoint.IsAutomatic(l.Name):
 		return "automatic"
+	case checkpoint.IsOfUpgrade(l.Name):
+		return "upgrade"
 	}
 	return "manual"
 }
