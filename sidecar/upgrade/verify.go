@@ -77,10 +77,12 @@ func (r *Rebuild) whyUnverified(last *checkpoint.Manifest) string {
 	switch {
 	case last.Repair != nil:
 		return "a repair is under way"
-	case last.Written != nil && !orders.IsOwn(last.Written.Revision):
-		return "the job runs another pipeline than this file; weir rebuild --dry-run shows what the file would change"
+	case last.Written == nil || orders.IsOwn(last.Written.Revision):
+		return ""
+	case last.Bound != nil:
+		return "the last checkpoint is from a bounded run (--until), whose end a replay does not repeat"
 	}
-	return ""
+	return "the job runs another pipeline than this file; weir rebuild --dry-run shows what the file would change"
 }
 
 func (r *Rebuild) acceptsCalls() bool { return slices.Contains(r.options.Accepted, repair.Calls) }

@@ -288,3 +288,12 @@ func TestARowThatStillFailsAtTheEndOfAReplayIsAnError(t *testing.T) {
 		}
 	})
 }
+
+// A bounded run has a revision of its own, although its file is the same.
+func TestTheResultsOfABoundedRunAreNotBlamedOnTheFile(t *testing.T) {
+	withJob(t, "job.sql", withSums, func(j *job) {
+		j.sendOrder(1, 5)
+		j.weir("run", j.file, "--until=end")
+		j.verify(unchecked, "sales, others", "is from a bounded run")
+	})
+}
