@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// Release returns the release of Apache Kafka that Start runs, such as "4.3.1".
+// Release returns the release of Apache Kafka that Start runs, such as "4.4.0".
 func Release(t testing.TB) string {
 	t.Helper()
 	return strings.TrimSpace(script{}.must(t, "version"))

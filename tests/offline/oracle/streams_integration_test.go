@@ -20,7 +20,7 @@ import (
 func streamsJars(t *testing.T) string {
 	t.Helper()
 	const pom = "testdata/streams/pom.xml"
-	dir, err := filepath.Abs(filepath.Join(cmp.Or(os.Getenv("WEIR_CACHE"), "../../../.cache"), "streams-4.3.1"))
+	dir, err := filepath.Abs(filepath.Join(cmp.Or(os.Getenv("WEIR_CACHE"), "../../../.cache"), "streams-4.4.0"))
 	must(t, err)
 	if _, err := os.Stat(dir); err == nil {
 		return dir
