@@ -21,6 +21,8 @@ type decimals struct {
 	// members are those of an object. others is for its undeclared members, and items for an array.
 	members       map[string]*decimals
 	others, items *decimals
+	// declared has the names of an object's properties, with or without decimals.
+	declared []string
 }
 
 // decimalsOf finds the decimals in the values that satisfy schemas. found is nil, or the result for
@@ -55,6 +57,7 @@ func (w *walker) addDecimals(d *decimals, v variant, depth int) {
 	}
 	names := w.names(v)
 	w.steps += len(names)
+	d.declared = append(d.declared, names...)
 	for _, name := range names {
 		schemas, _ := v.property(name)
 		if inner := w.decimalsOf(d.members[name], schemas, depth); inner != nil {
@@ -65,6 +68,25 @@ func (w *walker) addDecimals(d *decimals, v variant, depth int) {
 		d.others = w.decimalsOf(d.others, v.additional(), depth)
 	}
 	d.items = w.decimalsOf(d.items, v.items(), depth)
+}
+
+// outline allows only values that convert leaves as they are. Those have no string in the place of a
+// decimal, and no name that convert would spell otherwise.
+func (d *decimals) outline() *outline {
+	if d == nil {
+		return nil
+	}
+	m := &outlinedMembers{others: d.others.outline(), refusesEscapes: true}
+	for _, name := range d.declared {
+		if _, isAdded := m.positions[name]; !isAdded {
+			m.property(name, cmp.Or(d.members[name].outline(), m.others))
+		}
+	}
+	o := &outline{types: anyTypes, items: d.items.outline(), members: m}
+	if d.here {
+		o.types &^= strs
+	}
+	return o
 }
 
 // convert appends valid JSON with a number in place of each decimal in base64.

@@ -35,6 +35,8 @@ type decoder struct {
 	// decimals is nil if there are none to convert. converted holds a payload after that conversion.
 	decimals  *decimals
 	converted []byte
+	// unchanged allows the texts that neither compaction nor that conversion changes.
+	unchanged *outline
 }
 
 // NewDecoder implements schema.Message.
@@ -43,6 +45,7 @@ func (m *message) NewDecoder(o schema.DecodeOptions) (schema.Decoder, error) {
 	// Decimals in a key stay in base64. State is stored under the text of a key, which must not change.
 	if !o.Key {
 		d.decimals = m.newWalker().decimalsOf(nil, all{m.selected}, 0)
+		d.unchanged = d.decimals.outline()
 	}
 	names, defaults := m.addedDefaults(o.Reader)
 	if d.project {
@@ -86,12 +89,16 @@ func (d *decoder) Decode(dst, payload []byte) ([]byte, error) {
 	if len(payload) > schema.MaxDecodedBytes {
 		return dst, errTooLarge
 	}
+	if !d.project && len(d.names) == 0 && d.unchanged.isSurelyValid(payload) {
+		return append(dst, payload...), nil
+	}
+
 	out, err := d.decode(dst, payload)
 	clear(d.found)
 	switch {
 	case err != nil:
 		return dst, err
-	case d.decimals == nil:
+	case d.decimals == nil || d.unchanged.isSurelyValid(out[len(dst):]):
 		return out, nil
 	}
 	if d.converted, err = d.decimals.convert(d.converted[:0], out[len(dst):]); err != nil {
@@ -163,8 +170,8 @@ func appendCompact(dst, text []byte, boundNumbers bool) ([]byte, error) {
 			dst, copied = append(dst, text[copied:at]...), at+1
 		default:
 			if boundNumbers && c-'0' <= 9 {
-				size, ok := measureNumber(text[at:])
-				if !ok {
+				size := len(text) - at - len(bytes.TrimLeft(text[at:], "0123456789.eE+-"))
+				if !isWithinLimits(text[at : at+size]) {
 					return nil, errNumber
 				}
 				at += size - 1
@@ -189,10 +196,8 @@ func closingQuote(text []byte, at int) int {
 	}
 }
 
-// measureNumber returns the size of the number that text starts with, and whether it is within the
-// limits.
-func measureNumber(text []byte) (size int, ok bool) {
-	size = len(text) - len(bytes.TrimLeft(text, "0123456789.eE+-"))
-	e := bytes.IndexAny(text[:size], "eE")
-	return size, size <= maxNumberBytes && (e < 0 || len(bytes.TrimLeft(text[e+1:size], "+-0")) <= maxExponentDigits)
+// isWithinLimits reports whether a valid number may be validated.
+func isWithinLimits(number []byte) bool {
+	e := slices.IndexFunc(number, func(c byte) bool { return c == 'e' || c == 'E' })
+	return len(number) <= maxNumberBytes && (e < 0 || len(bytes.TrimLeft(number[e+1:], "+-0")) <= maxExponentDigits)
 }

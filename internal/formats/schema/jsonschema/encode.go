@@ -42,6 +42,9 @@ func (e *encoder) Encode(dst, value []byte) ([]byte, error) {
 	if len(value) > schema.MaxDecodedBytes {
 		return dst, errTooLarge
 	}
+	if !e.fitsFirst && e.isSurelyValid(value) {
+		return append(dst, value...), nil
+	}
 	value, err := lazyjson.Value(value)
 	if err != nil {
 		return dst, err
@@ -50,7 +53,7 @@ func (e *encoder) Encode(dst, value []byte) ([]byte, error) {
 	if err != nil {
 		return dst, err
 	}
-	if !e.fitsFirst && e.validate(value) == nil {
+	if !e.fitsFirst && e.validate(out[len(dst):]) == nil {
 		return out, nil
 	}
 
@@ -74,10 +77,15 @@ func (e *encoder) appendFitted(dst []byte, dropsAllNulls bool) ([]byte, error) {
 	return out, e.validate(out[len(dst):])
 }
 
-// validate returns an error unless value satisfies the encoder's schema.
+// isSurelyValid asks the outline, unless that is only a schema. The library would then run twice for
+// an invalid value.
+func (e *encoder) isSurelyValid(text []byte) bool {
+	return e.outline.schema == nil && e.outline.isSurelyValid(text)
+}
+
+// validate returns an error unless value, which is compact JSON, satisfies the encoder's schema.
 func (e *encoder) validate(value []byte) error {
-	// An outline that is only a schema would run the library twice for an invalid value.
-	if e.outline.schema == nil && e.outline.isSurelyValid(value) {
+	if e.isSurelyValid(value) {
 		return nil
 	}
 	return validate(all{e.fitter.selected}, value)

@@ -2,18 +2,23 @@ package jsonschema
 
 import (
 	"bytes"
-	"errors"
 	"slices"
 
 	validator "github.com/santhosh-tekuri/jsonschema/v6"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/formats/numbertext"
+	"github.com/weirstream/weir/internal/formats/schema"
 )
 
 // The library validates a tree of Go values, and building that tree costs several times as much as
 // the rest of a sink. Most subschemas are plain: they only name types, properties and items, which can
 // be checked on the text. This file does that, and gives the library only the parts of a value whose
 // subschemas are not plain.
+//
+// The same pass checks that the text is valid and compact JSON within the limits of appendCompact, so
+// a text that passes needs no other. Each function whose name begins with "skip" returns the index
+// after the value that starts at text[at], or -1. Its depth counts the values around that one.
 
 // outline is a subschema in a form that checks JSON text. A nil outline allows any value.
 type outline struct {
@@ -25,60 +30,151 @@ type outline struct {
 	members *outlinedMembers
 }
 
+// anyValue stands in for a nil outline.
+var anyValue = &outline{types: anyTypes, members: &outlinedMembers{}}
+
 // outlinedMembers is the part of an outline for objects.
 type outlinedMembers struct {
-	// named has the declared and the required properties, and others applies to the rest.
-	named         map[string]outlinedProperty
+	// named has the declared and the required properties, in the order in which an object usually
+	// has them. positions has their indexes by name. others applies to the rest.
+	named         []outlinedProperty
+	positions     map[string]int
 	others        *outline
 	requiredCount int
+	// refusesEscapes is true if a name with an escape sequence must not pass, unless it is a label.
+	refusesEscapes bool
 }
 
 type outlinedProperty struct {
 	*outline
+	// label is the quoted name with a colon.
+	label string
 	// requiredIndex numbers the required properties from 1. It is 0 for an optional one.
 	requiredIndex int
 }
 
-// errMaybeInvalid ends the walk over an object or an array.
-var errMaybeInvalid = errors.New("the value may be invalid")
+// property returns the named property, which it adds with the outline o if m lacks it. The result is
+// valid until the next call.
+func (m *outlinedMembers) property(name string, o *outline) *outlinedProperty {
+	if m.positions == nil {
+		m.positions = map[string]int{}
+	}
+	if _, ok := m.positions[name]; !ok {
+		m.positions[name] = len(m.named)
+		m.named = append(m.named, outlinedProperty{outline: o, label: quoted(name) + ":"})
+	}
+	return &m.named[m.positions[name]]
+}
 
-// isSurelyValid checks valid JSON without space around it. It may be false for a valid value too,
-// such as the integer 1.0, or an object with a repeated name.
-func (o *outline) isSurelyValid(value []byte) bool {
+// isSurelyValid reports whether any text is compact JSON that satisfies o. It may be false for such a
+// text too, as for the integer 1.0, or for an object with a repeated name.
+func (o *outline) isSurelyValid(text []byte) bool { return o.skip(text, 0, 0) == len(text) }
+
+func (o *outline) skip(text []byte, at, depth int) int {
+	if o == nil {
+		o = anyValue
+	}
 	switch {
-	case o == nil:
-		return true
+	case at >= len(text):
+		return -1
 	case o.schema != nil:
-		return validate(all{o.schema}, value) == nil
-	case o.types&typeOfText(value) == 0:
-		return false
-	case value[0] == '{':
-		return o.members.areSurelyValid(value)
-	case value[0] == '[' && o.items != nil:
-		return lazyjson.Elements(value, o.items.check) == nil
+		if end := anyValue.skip(text, at, depth); end >= 0 && validate(all{o.schema}, text[at:end]) == nil {
+			return end
+		}
+		return -1
+	case text[at] == '{' && o.types&objects != 0 && depth < schema.MaxDepth:
+		return o.members.skipObject(text, at, depth)
+	case text[at] == '[' && o.types&arrays != 0 && depth < schema.MaxDepth:
+		return o.skipArray(text, at, depth)
+	case text[at] == '{', text[at] == '[':
+		return -1
 	}
-	return true
+
+	end, err := lazyjson.Skip(text, at)
+	if err != nil {
+		return -1
+	}
+	if t := typeOfText(text[at:end]); o.types&t == 0 || t&numbers != 0 && !isWithinLimits(text[at:end]) {
+		return -1
+	}
+	return end
 }
 
-func (o *outline) check(value []byte) error {
-	if !o.isSurelyValid(value) {
-		return errMaybeInvalid
+func (o *outline) skipArray(text []byte, at, depth int) int {
+	if isAt(text, at+1, ']') {
+		return at + 2
 	}
-	return nil
+	for more := true; more; more = isAt(text, at, ',') {
+		at = o.items.skip(text, at+1, depth+1)
+	}
+	return after(text, at, ']')
 }
 
-func (m *outlinedMembers) areSurelyValid(object []byte) bool {
+func (m *outlinedMembers) skipObject(text []byte, at, depth int) int {
+	if isAt(text, at+1, '}') && m.requiredCount == 0 {
+		return at + 2
+	}
 	// Element 0 stands for the optional properties.
 	isPresent := make([]bool, m.requiredCount+1)
-	err := lazyjson.Members(object, func(name, value []byte) error {
-		p, ok := m.named[string(name)]
-		if !ok {
-			return m.others.check(value)
+	for next, more := 0, true; more; more = isAt(text, at, ',') {
+		var i int
+		if at, i = m.cutLabel(text, at+1, next); at < 0 {
+			return -1
 		}
-		isPresent[p.requiredIndex] = true
-		return p.check(value)
-	})
-	return err == nil && !slices.Contains(isPresent[1:], false)
+		o := m.others
+		if i >= 0 {
+			o, isPresent[m.named[i].requiredIndex], next = m.named[i].outline, true, i+1
+		}
+		at = o.skip(text, at, depth+1)
+	}
+	if slices.Contains(isPresent[1:], false) {
+		return -1
+	}
+	return after(text, at, '}')
+}
+
+// cutLabel returns the index after the name and the colon at text[at], or -1. It also returns the
+// position of that name in m.named, or -1. It tries the position likely first.
+func (m *outlinedMembers) cutLabel(text []byte, at, likely int) (end, position int) {
+	if likely < len(m.named) {
+		label := m.named[likely].label
+		if end = at + len(label); end <= len(text) && string(text[at:end]) == label {
+			return end, likely
+		}
+	}
+	if !isAt(text, at, '"') {
+		return -1, -1
+	}
+	end, err := lazyjson.Skip(text, at)
+	if err != nil {
+		return -1, -1
+	}
+	if len(m.named) == 0 && !m.refusesEscapes {
+		return after(text, end, ':'), -1
+	}
+
+	name := text[at+1 : end-1]
+	if bytes.IndexByte(name, '\\') >= 0 {
+		if name, err = lazyjson.Unquote(nil, text[at:end]); err != nil || m.refusesEscapes {
+			return -1, -1
+		}
+	}
+	position, ok := m.positions[string(name)]
+	if !ok {
+		position = -1
+	}
+	return after(text, end, ':'), position
+}
+
+// isAt reports whether text[at] is c. at may lie outside of text.
+func isAt(text []byte, at int, c byte) bool { return uint(at) < uint(len(text)) && text[at] == c }
+
+// after returns at+1 if text[at] is c, and otherwise -1.
+func after(text []byte, at int, c byte) int {
+	if !isAt(text, at, c) {
+		return -1
+	}
+	return at + 1
 }
 
 // typeOfText returns the type of a valid value. A number with a point or an exponent counts as
@@ -96,7 +192,8 @@ func typeOfText(value []byte) jsonTypes {
 	case 't', 'f':
 		return booleans
 	}
-	if bytes.ContainsAny(value, ".eE") {
+	// The first byte is a digit or the sign.
+	if _, rest := numbertext.CutDigits(value[1:]); len(rest) > 0 {
 		return fractions
 	}
 	return integers

@@ -10,6 +10,7 @@ import (
 
 	validator "github.com/santhosh-tekuri/jsonschema/v6"
 
+	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 )
 
@@ -99,7 +100,7 @@ func TestAnOutlineAllowsOnlyWhatTheLibraryAllows(t *testing.T) {
 		for range 40 {
 			value := []byte(source(d.value(3)).Text)
 			tree := must(validator.UnmarshalJSON(bytes.NewReader(value)))
-			isAllowed, err := m.outline().isSurelyValid(value), m.selected.Validate(tree)
+			isAllowed, err := m.outline().isSurelyValid(must(appendCompact(nil, value, true))), m.selected.Validate(tree)
 			switch {
 			case isAllowed && err != nil:
 				t.Fatalf("the outline of %s allows %s, but: %v", text, value, err)
@@ -114,6 +115,93 @@ func TestAnOutlineAllowsOnlyWhatTheLibraryAllows(t *testing.T) {
 	}
 	if refused == 0 || allowed < valid*9/10 {
 		t.Errorf("outlines allow %d of %d valid values; %d values are invalid", allowed, valid, refused)
+	}
+}
+
+// damaged returns a value that is mostly compact, and sometimes no JSON or beyond a limit.
+func (d drawer) damaged() []byte {
+	text := source(d.value(3)).Text
+	if d.IntN(8) > 0 {
+		text = strings.ReplaceAll(text, " ", "")
+	}
+	at := d.IntN(len(text))
+	switch d.IntN(12) {
+	case 0:
+		text = text[:at]
+	case 1:
+		text = text[:at] + text[at+1:]
+	case 2, 3:
+		text = text[:at] + d.one(",", ":", `"`, `\`, "{", "}", "[", "]", " ", "0", "-", "\xff", "\n", "\ufeff") + text[at:]
+	case 4:
+		levels := schema.MaxDepth - d.IntN(3)
+		opening := d.one("[", `{"a":`)
+		text = strings.Repeat(opening, levels) + text + strings.Repeat(string(opening[0]+2), levels)
+	case 5:
+		text = strings.Replace(text, "1", d.one("1e999", "1e1000", strings.Repeat("1", maxNumberBytes+d.IntN(2))), 1)
+	case 6, 7:
+		text = strings.ReplaceAll(text, `""`, d.one(`"AQI="`, `"`+strings.Repeat("QUFB", 20)+`"`))
+	}
+	return []byte(text)
+}
+
+// wantSame fails the test unless drawn values have the same results and errors with an outline as
+// without. The zero outline stands for none, because it allows nothing.
+func (d drawer) wantSame(t *testing.T, text string, with, without func(dst, value []byte) ([]byte, error)) {
+	t.Helper()
+	for range 40 {
+		value := d.damaged()
+		got, err := with([]byte("x"), value)
+		want, wantErr := without([]byte("x"), value)
+		if !bytes.Equal(got, want) || fmt.Sprint(err) != fmt.Sprint(wantErr) {
+			t.Fatalf("with %s, %q gives %s and %v, want %s and %v", text, value, got, err, want, wantErr)
+		}
+	}
+}
+
+func TestAnOutlineChangesNoResultOfAnEncoder(t *testing.T) {
+	for seed := range testrun.Seeds(t, 500) {
+		d := drawer{rand.New(rand.NewPCG(seed, 1))}
+		text := fmt.Sprintf("{'$schema':'%s','definitions':{'d':%s},%s}", d.one(drafts...), d.schema(2), d.keyword(3))
+		parsed, err := Format.Parse(source(text))
+		if err != nil {
+			continue // as with a boolean schema in draft 4
+		}
+		m := must(parsed.At(nil))
+		// Each value gets a new encoder, because one that has fitted a value fits all later ones.
+		encodeWith := func(o *outline) func(dst, value []byte) ([]byte, error) {
+			return func(dst, value []byte) ([]byte, error) {
+				e := must(m.NewEncoder()).(*encoder)
+				e.outline = o
+				return e.Encode(dst, value)
+			}
+		}
+		d.wantSame(t, text, encodeWith(m.(*message).outline()), encodeWith(&outline{}))
+	}
+}
+
+func (d drawer) schemaWithDecimals(depth int) string {
+	inner := func() string { return d.schemaWithDecimals(depth - 1) }
+	switch kind := d.IntN(6); {
+	case depth == 0 || kind == 0:
+		return d.one("{}", "{'type':'number','title':'"+connectDecimal+"','"+connectParameters+"':{'scale':'2'}}")
+	case kind == 1:
+		return "{'oneOf':[" + inner() + "," + inner() + "]}"
+	case kind == 2:
+		return "{" + d.one("'items':", "'additionalProperties':") + inner() + "}"
+	}
+	return "{'properties':{" + d.some(3, func() string { return d.name() + ":" + inner() }) + "}}"
+}
+
+func TestAnOutlineChangesNoResultOfADecoder(t *testing.T) {
+	reader := parse("{'properties':{'b':{'default':1}}}")
+	for seed := range testrun.Seeds(t, 2000) {
+		d := drawer{rand.New(rand.NewPCG(seed, 2))}
+		text := d.schemaWithDecimals(d.IntN(4))
+		options := []schema.DecodeOptions{{}, {}, {}, {Key: true}, {Reader: reader}, {Fields: []string{}}}[d.IntN(6)]
+		m := parse(text)
+		without := must(m.NewDecoder(options)).(*decoder)
+		without.unchanged = &outline{}
+		d.wantSame(t, text, must(m.NewDecoder(options)).Decode, without.Decode)
 	}
 }
 
@@ -150,7 +238,7 @@ func TestAPlainSchemaNeedsNoTreeOfTheValue(t *testing.T) {
 func TestReferencesShareTheOutlineOfTheirProperties(t *testing.T) {
 	m := parse(`{'type':'object','properties':{'a':{'$ref':'#'},'b':{'oneOf':[{'type':'null'},{'$ref':'#'}]}}}`)
 	o := m.(*message).outline()
-	if a, b := o.members.named["a"], o.members.named["b"]; a.members != o.members || b.members != o.members {
+	if a, b := o.members.named[0], o.members.named[1]; a.members != o.members || b.members != o.members {
 		t.Error("a reference has a copy of the properties")
 	}
 }

@@ -1,6 +1,7 @@
 package jsonschema
 
 import (
+	"maps"
 	"reflect"
 	"slices"
 
@@ -129,20 +130,17 @@ func (b outliner) membersOf(s *validator.Schema) *outlinedMembers {
 		return m
 	}
 
-	m := &outlinedMembers{named: map[string]outlinedProperty{}}
+	m := &outlinedMembers{}
 	b.members[s] = m
 	m.others = b.of(s.AdditionalProperties)
-	for name, property := range s.Properties {
-		m.named[name] = outlinedProperty{outline: b.of(property)}
+	// The text gives only the order of the properties. The library decides which there are.
+	inOrder := (&walker{texts: b.texts}).names(variant{s})
+	for _, name := range slices.AppendSeq(inOrder, maps.Keys(s.Properties)) {
+		m.property(name, b.of(s.Properties[name]))
 	}
 	for _, name := range s.Required {
-		p, isDeclared := m.named[name]
-		if !isDeclared {
-			p.outline = m.others
-		}
 		m.requiredCount++
-		p.requiredIndex = m.requiredCount
-		m.named[name] = p
+		m.property(name, m.others).requiredIndex = m.requiredCount
 	}
 	return m
 }
