@@ -46,7 +46,8 @@ func property() verb.Property {
 			{Name: "roll", Form: verb.Section, Doc: "When the waiting records of a Kafka partition become files.",
 				Keys: []verb.Property{
 					{Name: "every", Doc: "Longest wait of a record, from 1s to 24h; 5m by default."},
-					{Name: "size", Doc: "Most waiting bytes, measured as JSON, from 1KiB to 1GiB; 128MiB by default."},
+					{Name: "size", Doc: "Most waiting bytes, from 1KiB to 1GiB; 128MiB by default. A row counts as its JSON or " +
+						"CSV text. A Parquet row counts as its JSON, or as half of its size on the local disk if that is more."},
 				}},
 			{Name: "success", Form: verb.Section, Doc: "Adds an empty file to each directory.", Keys: []verb.Property{
 				{Name: "after", Required: true, Doc: "Time since the first file of the directory, such as 1h or 0s."},
