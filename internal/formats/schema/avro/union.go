@@ -47,11 +47,19 @@ type shape struct {
 	padded []byte
 }
 
+// firstOf returns shape.first for a value.
+func firstOf(value []byte) byte {
+	if logical.IsNumber(value) {
+		return '0'
+	}
+	return value[0]
+}
+
 func (e *encoder) shapeOf(value []byte) shape {
-	s := shape{first: value[0]}
+	s := shape{first: firstOf(value)}
 	switch {
-	case logical.IsNumber(value):
-		s.first, s.fractional = '0', bytes.ContainsAny(value, ".eE")
+	case s.first == '0':
+		s.fractional = bytes.ContainsAny(value, ".eE")
 	case s.first != '{':
 	case e.lenient.dropsNulls:
 		s.padded = value
@@ -148,10 +156,7 @@ func preferenceForObject(n *node, members int) preference {
 // optional appends a value of a union that is no choice. Only one branch can take the value, so none
 // is ranked.
 func (e *encoder) optional(dst []byte, n *node, value []byte, depth int) ([]byte, error) {
-	s := shape{first: value[0]}
-	if logical.IsNumber(value) {
-		s.first = '0'
-	}
+	s := shape{first: firstOf(value)}
 	i := n.optionalBranch(s.first == 'n')
 	if i < 0 || s.preferenceFor(n.branches[i]) == unfit {
 		return dst, logical.Mismatch(n.String(), value)
