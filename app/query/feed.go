@@ -167,14 +167,13 @@ func (f *feed) Poll() *record.Batch {
 
 // take removes the next chunk from an inbox, and returns it as a batch of the given partition.
 func (f *feed) take(box *inbox, at record.SourcePartition) *record.Batch {
-	b, n := &record.Batch{At: at, Next: box.next}, box.chunk()
+	n := box.chunk()
+	b := &record.Batch{At: at, Next: box.next, Records: make([]record.Record, 0, n)}
 	b.KeepAll(box.queue[:n])
 	if n < len(box.queue) {
-		b.Next, box.queue = box.queue[n].Offset, box.queue[n:]
-	} else {
-		clear(box.queue)
-		box.queue = box.queue[:0]
+		b.Next = box.queue[n].Offset
 	}
+	box.drop(n)
 	for i := range b.Records {
 		r := &b.Records[i]
 		r.Source, r.Partition, r.Group = at.Source, at.Partition, record.NoGroup

@@ -52,6 +52,26 @@ func TestTheSpeedOfInputsDoesNotChangeTheBatches(t *testing.T) {
 	}
 }
 
+func TestALongQueueGivesEachRecordOnceAndInOrder(t *testing.T) {
+	box := &inbox{}
+	for ; box.next < 7*chunkRows+1; box.next++ {
+		box.queue = append(box.queue, record.Record{Offset: box.next})
+	}
+	var f feed
+	var next int64
+	for len(box.queue) > 0 {
+		for _, r := range f.take(box, record.SourcePartition{}).Records {
+			if r.Offset != next {
+				t.Fatalf("got the offset %d, want %d", r.Offset, next)
+			}
+			next++
+		}
+	}
+	if next != box.next {
+		t.Errorf("got %d records, want %d", next, box.next)
+	}
+}
+
 func TestTheSampleEndsWithinAChunk(t *testing.T) {
 	rows := strings.Repeat(`{"n":1}`+"\n", sampleRows) + `{"late":1}`
 	wantFinal(t, over(t, "t.json", strings.NewReader(rows)), "SELECT * FROM t LIMIT 1", `{"n":1}`)

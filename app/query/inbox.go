@@ -1,6 +1,7 @@
 package query
 
 import (
+	"slices"
 	"time"
 
 	"github.com/weirstream/weir/internal/broker/sight"
@@ -43,4 +44,14 @@ func (box *inbox) chunk() (n int) {
 		size += len(box.queue[n].Key) + len(box.queue[n].Value)
 	}
 	return n
+}
+
+// drop removes the first n records of the queue. A short rest moves to the front, so that the reader
+// can fill the same memory again. A long one stays, because it would move again for each chunk.
+func (box *inbox) drop(n int) {
+	if len(box.queue) > 4*n {
+		box.queue = box.queue[n:]
+		return
+	}
+	box.queue = slices.Delete(box.queue, 0, n)
 }

@@ -118,7 +118,8 @@ type filePass struct {
 
 func (p *filePass) chunk() ([]rowfile.Row, error) { return readChunk(p.rows.Next) }
 
-func readChunk(next func() (rowfile.Row, error)) (chunk []rowfile.Row, _ error) {
+func readChunk(next func() (rowfile.Row, error)) ([]rowfile.Row, error) {
+	chunk := make([]rowfile.Row, 0, chunkRows)
 	for size := 0; size < chunkBytes && len(chunk) < chunkRows; {
 		r, err := next()
 		if err != nil {
