@@ -78,6 +78,12 @@ func appendZeros(dst []byte, n int) []byte {
 // two's complement. value is a number or a string that holds one. A precision of 0 is no limit.
 // ParseDecimal never rounds: it fails if a digit beyond scale is not 0.
 func ParseDecimal(dst, value []byte, precision, scale int) ([]byte, error) {
+	// Each character but the point is a digit, so such a text is within the precision.
+	if unscaled, written, ok := parseShort(value); ok && written == scale && len(value)-min(scale, 1) <= precision {
+		m := magnitude{words: [magnitudeWords]uint64{unscaled}, size: 1}
+		return m.appendTwosComplement(dst, false), nil
+	}
+
 	n, err := parseDecimal(value)
 	switch {
 	case err != nil:
@@ -196,7 +202,8 @@ func (m *magnitude) digits(buf *[magnitudeDigits]byte) []byte {
 	return buf[at:]
 }
 
-// appendTwosComplement appends m, which is not zero, or its negation. It changes m.
+// appendTwosComplement appends m or its negation. It changes m, which must have a word, and must
+// not be zero if negative is true.
 func (m *magnitude) appendTwosComplement(dst []byte, negative bool) []byte {
 	var sign byte
 	if negative {

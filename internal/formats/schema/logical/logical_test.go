@@ -119,6 +119,30 @@ func TestParsing(t *testing.T) {
 	}
 }
 
+// An exponent of zero keeps a number from the shortcut, and changes nothing else.
+func TestShortNumbersHaveTheResultsOfOthers(t *testing.T) {
+	r := rand.New(rand.NewPCG(3, 3))
+	for range 20000 {
+		text := make([]byte, 1+r.IntN(wordDigits+2))
+		for i := range text {
+			text[i] = "00123456789999.."[r.IntN(16)]
+		}
+		long := []byte(string(text) + "e0")
+		_, fraction, _ := bytes.Cut(text, []byte("."))
+		precision, scale := max(len(text)-r.IntN(4), 0), len(fraction)+r.IntN(3)-1
+
+		got, err := ParseDecimal(nil, text, precision, scale)
+		want, wantErr := ParseDecimal(nil, long, precision, scale)
+		if !bytes.Equal(got, want) || (err == nil) != (wantErr == nil) {
+			t.Fatalf("%s as decimal(%d,%d) is %x, %v; want %x, %v", text, precision, scale, got, err, want, wantErr)
+		}
+		n, err := ParseUint(text, 64)
+		if want, wantErr := ParseUint(long, 64); n != want || (err == nil) != (wantErr == nil) {
+			t.Fatalf("%s is %d, %v; want %d, %v", text, n, err, want, wantErr)
+		}
+	}
+}
+
 func FuzzDecimal(f *testing.F) {
 	r := rand.New(rand.NewPCG(2, 2))
 	for size := range 95 {

@@ -70,6 +70,25 @@ func (n *number) scaled(scale int) (m magnitude) {
 	return m
 }
 
+// parseShort is a shortcut for the usual number, which has no sign, no exponent and at most wordDigits
+// characters. It returns the number without its point, and the count of the digits after the point.
+func parseShort(text []byte) (unscaled uint64, scale int, ok bool) {
+	if len(text) > wordDigits {
+		return 0, 0, false
+	}
+	for i, c := range text {
+		switch {
+		case isDigit(c):
+			unscaled, ok = unscaled*10+uint64(c-'0'), true
+		case c == '.' && scale == 0 && i < len(text)-1:
+			scale = len(text) - 1 - i
+		default:
+			return 0, 0, false
+		}
+	}
+	return unscaled, scale, ok
+}
+
 // ParseInt returns a whole number that fits into a signed int of size bits. The number may have a
 // point or an exponent, as 1.0 and 1e3 have.
 func ParseInt(value []byte, size int) (int64, error) {
@@ -98,6 +117,10 @@ func ParseUint(value []byte, size int) (uint64, error) {
 // parseWhole returns the absolute value and the sign of a whole number. It fails if the absolute
 // value needs more than 64 bits.
 func parseWhole(value []byte) (abs uint64, negative bool, err error) {
+	if abs, scale, ok := parseShort(value); ok && scale == 0 {
+		return abs, false, nil
+	}
+
 	const maxUintDigits = 20
 	n, ok := parseNumber(value)
 	if !ok || n.exponent < 0 {

@@ -47,25 +47,13 @@ func Show(value []byte) string {
 
 // AppendString appends text as a JSON string. It fails if text is not UTF-8.
 func AppendString(dst, text []byte) ([]byte, error) {
-	if isPlain(text) {
+	if lazyjson.IsPlain(text) {
 		return append(append(append(dst, '"'), text...), '"'), nil
 	}
 	if !utf8.Valid(text) {
 		return dst, errNotUTF8
 	}
 	return lazyjson.AppendQuoted(dst, text), nil
-}
-
-// isPlain reports whether text is ASCII that needs no escape sequence.
-func isPlain(text []byte) bool {
-	for _, c := range text {
-		// The subtraction wraps around for a control character, so one comparison checks both
-		// bounds.
-		if c-' ' >= utf8.RuneSelf-' ' || c == '"' || c == '\\' {
-			return false
-		}
-	}
-	return true
 }
 
 // ParseString returns the characters of a JSON string. The result may be a view into value.
