@@ -95,9 +95,10 @@ func (e *encoder) message(dst []byte, p *plan, limits digits, value []byte, dept
 		return nil, err
 	}
 	slots := e.pushSlots(p)
+	i := -1
 	err := lazyjson.Members(value, func(name, member []byte) error {
-		i, ok := p.byName[string(name)]
-		if !ok {
+		var ok bool
+		if i, ok = p.indexOf(name, i+1); !ok {
 			return within("."+clip.Middle(string(name), maxListBytes), fmt.Errorf("%s has no such field", p.name))
 		}
 		slots[i].Text = member
@@ -108,6 +109,16 @@ func (e *encoder) message(dst []byte, p *plan, limits digits, value []byte, dept
 	}
 	e.popSlots(p)
 	return dst, err
+}
+
+// indexOf returns the result of p.byName. It tries the index likely first, because members usually
+// come in the order of the schema. p must be an encoder's plan, whose fields are all the writer's.
+func (p *plan) indexOf(name []byte, likely int) (i int, ok bool) {
+	if likely < len(p.fields) && p.fields[likely].name == string(name) {
+		return likely, true
+	}
+	i, ok = p.byName[string(name)]
+	return i, ok
 }
 
 // pushSlots returns the empty slots for a message of p. They keep their contents if the stack grows.
@@ -299,6 +310,10 @@ func openDelimited(dst []byte, number protowire.Number) []byte {
 
 // closeDelimited writes the length of dst[start:] before it, where one byte is free.
 func closeDelimited(dst []byte, start int) []byte {
+	if size := len(dst) - start; size < 0x80 {
+		dst[start-1] = byte(size)
+		return dst
+	}
 	var buf [10]byte
 	return slices.Replace(dst, start-1, start, protowire.AppendVarint(buf[:0], uint64(len(dst)-start))...)
 }
