@@ -118,7 +118,8 @@ func (m *outlinedMembers) skipObject(text []byte, at, depth int) int {
 	isPresent := make([]bool, m.requiredCount+1)
 	for next, more := 0, true; more; more = isAt(text, at, ',') {
 		var i int
-		if at, i = m.cutLabel(text, at+1, next); at < 0 {
+		at, i = m.cutLabel(text, at+1, next)
+		if at < 0 {
 			return -1
 		}
 		o := m.others
@@ -138,7 +139,8 @@ func (m *outlinedMembers) skipObject(text []byte, at, depth int) int {
 func (m *outlinedMembers) cutLabel(text []byte, at, likely int) (end, position int) {
 	if likely < len(m.named) {
 		label := m.named[likely].label
-		if end = at + len(label); end <= len(text) && string(text[at:end]) == label {
+		end = at + len(label)
+		if end <= len(text) && string(text[at:end]) == label {
 			return end, likely
 		}
 	}
@@ -155,7 +157,8 @@ func (m *outlinedMembers) cutLabel(text []byte, at, likely int) (end, position i
 
 	name := text[at+1 : end-1]
 	if bytes.IndexByte(name, '\\') >= 0 {
-		if name, err = lazyjson.Unquote(nil, text[at:end]); err != nil || m.refusesEscapes {
+		name, err = lazyjson.Unquote(nil, text[at:end])
+		if err != nil || m.refusesEscapes {
 			return -1, -1
 		}
 	}
