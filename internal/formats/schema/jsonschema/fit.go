@@ -135,10 +135,13 @@ func (f *fitter) parts(dst, value []byte, v variant, column *schema.Type) (_ []b
 		dst = append(dst, ',')
 		return nil
 	})
-	if !isChanged { // the names keep their escapes
-		return append(dst[:start], value[1:]...), err
+	switch {
+	case err != nil:
+		return nil, err
+	case !isChanged: // the names keep their escapes
+		return append(dst[:start], value[1:]...), nil
 	}
-	return logical.CloseWith(dst, '}'), err
+	return logical.CloseWith(dst, '}'), nil
 }
 
 // partOf returns the column for the member of an object, or for the element of an array.

@@ -259,6 +259,20 @@ func TestEncodeValidatesExactlyAndShowsNoValue(t *testing.T) {
 	}
 }
 
+func TestAStringWithANumberBeyondTheLimitsIsRefused(t *testing.T) {
+	view := schema.View{Columns: record("n", schema.String)}
+	e := must(parse("{'properties':{'n':{'type':'number'}}}").(schema.Adaptable).As(view).NewEncoder())
+	// The payload follows a prefix, as that of the Schema Registry.
+	prefix := []byte{0, 0, 0, 0, 1}
+	for _, number := range []string{"1e1000", strings.Repeat("1", maxNumberBytes+1)} {
+		out, err := e.Encode(prefix, []byte(`{"n":"`+number+`"}`))
+		wantError(t, err, "field n: "+errNumber.Error())
+		if !bytes.Equal(out, prefix) {
+			t.Errorf("got %q, want only the prefix", out)
+		}
+	}
+}
+
 func TestAPatternWithLookaheadStopsOnlyTheEncoder(t *testing.T) {
 	m := parse(`{'type':'string','pattern':'^(?!x)'}`)
 	if got := must(must(m.NewDecoder(schema.DecodeOptions{})).Decode(nil, []byte(`"a"`))); string(got) != `"a"` {
