@@ -78,6 +78,8 @@ func (d *decimals) outline() *outline {
 	}
 	m := &outlinedMembers{others: d.others.outline(), refusesEscapes: true}
 	for _, name := range d.declared {
+		// Several variants may declare a name. Its outline is built once, or the work would multiply
+		// at each level.
 		if _, isAdded := m.positions[name]; !isAdded {
 			m.property(name, cmp.Or(d.members[name].outline(), m.others))
 		}

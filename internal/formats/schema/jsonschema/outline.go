@@ -66,8 +66,8 @@ func (m *outlinedMembers) property(name string, o *outline) *outlinedProperty {
 	return &m.named[m.positions[name]]
 }
 
-// isSurelyValid reports whether any text is compact JSON that satisfies o. It may be false for such a
-// text too, as for the integer 1.0, or for an object with a repeated name.
+// isSurelyValid reports whether text, which may be any bytes, is compact JSON that satisfies o. It may
+// be false for such JSON too, as for the integer 1.0, or for an object with a repeated name.
 func (o *outline) isSurelyValid(text []byte) bool { return o.skip(text, 0, 0) == len(text) }
 
 func (o *outline) skip(text []byte, at, depth int) int {
@@ -135,7 +135,7 @@ func (m *outlinedMembers) skipObject(text []byte, at, depth int) int {
 }
 
 // cutLabel returns the index after the name and the colon at text[at], or -1. It also returns the
-// position of that name in m.named, or -1. It tries the position likely first.
+// position of that name in m.named, or -1. It first tries the label of m.named[likely].
 func (m *outlinedMembers) cutLabel(text []byte, at, likely int) (end, position int) {
 	if likely < len(m.named) {
 		label := m.named[likely].label

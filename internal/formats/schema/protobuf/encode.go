@@ -111,8 +111,8 @@ func (e *encoder) message(dst []byte, p *plan, limits digits, value []byte, dept
 	return dst, err
 }
 
-// indexOf returns the result of p.byName. It tries the index likely first, because members usually
-// come in the order of the schema. p must be an encoder's plan, whose fields are all the writer's.
+// indexOf returns the index in p.fields for a name. It first tries p.fields[likely], because members
+// usually come in the order of the schema. p must be an encoder's plan, whose fields are all in p.byName.
 func (p *plan) indexOf(name []byte, likely int) (i int, ok bool) {
 	if likely < len(p.fields) && p.fields[likely].name == string(name) {
 		return likely, true
