@@ -99,11 +99,11 @@ func (t *tableScan) follow(routes []backfill.Route, b *record.Batch) error {
 		if t.subtask.opts.Muted[topology.Target{Kind: topology.ToStep, Index: route.Step}] {
 			continue
 		}
-		own := b.Clone()
+		own := t.subtask.clones.lend(b)
 		if err := t.take(route, own); err != nil {
 			return err
 		}
-		own.Reset()
+		t.subtask.clones.giveBack(own)
 	}
 	return nil
 }

@@ -176,13 +176,13 @@ func (s *Subtask) deliver(chain int, targets []topology.Target, b *record.Batch)
 		}
 		each := b
 		if i < len(targets)-1 {
-			each = b.Clone()
+			each = s.clones.lend(b)
 		}
 		if err := s.deliverTo(chain, t, each); err != nil {
 			return err
 		}
 		if each != b {
-			each.Reset()
+			s.clones.giveBack(each)
 		}
 	}
 	return nil

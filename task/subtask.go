@@ -32,6 +32,7 @@ type Subtask struct {
 	keyless, visible []record.Record
 	// received is the buffer of deliverReceived.
 	received record.Batch
+	clones   clones
 	// leaving are the channels to other instances.
 	leaving []leaving
 	// owed is true if an unaligned barrier has passed a chain, and an input of that chain may have
