@@ -22,8 +22,9 @@ func (s *shard) noteOutgrown(ref uint32, size int) {
 func (s *shard) forgetOutgrown(i int) { s.outgrown = append(s.outgrown[:i], s.outgrown[i+1:]...) }
 
 // takeOutgrown gives key the largest outgrown entry whose room for a value is between least and
-// most bytes. It returns ref 0 if there is none. The value is not cleared.
-func (s *shard) takeOutgrown(key []byte, least, most int) (ref uint32, e entry) {
+// most bytes. It returns ref 0 if there is none. The value is not cleared. generation is the
+// current one. The entry has it too, but reading it there would wait for a miss of the CPU cache.
+func (s *shard) takeOutgrown(generation uint32, key []byte, least, most int) (ref uint32, e entry) {
 	best, size, limit := -1, entrySize(len(key), least)-1, entrySize(len(key), most)
 	for i, free := range s.outgrown {
 		if int(free.size) > size && int(free.size) <= limit {
@@ -48,7 +49,7 @@ func (s *shard) takeOutgrown(key []byte, least, most int) (ref uint32, e entry) 
 	s.forgetOutgrown(best)
 	s.garbage -= size
 	e = s.arena.entry(ref)
-	e.init(e.generation(), key, room)
+	e.init(generation, key, room)
 	return ref, e
 }
 
@@ -62,7 +63,7 @@ func (t *Table) outgrow(s *shard, place int, hash uint32, size, growth int) (fre
 	old := s.arena.entry(ref)
 	spare := spareFor(len(old.key()), size)
 
-	to, fresh := s.takeOutgrown(old.key(), size, size+spare)
+	to, fresh := s.takeOutgrown(t.cache.generation, old.key(), size, size+spare)
 	if to != 0 {
 		old.kill()
 		s.garbage += old.size()
