@@ -1,5 +1,6 @@
 // Package keyindex is a hash table from keys to numbers, for callers that store the keys themselves.
-// Unlike a map, it allocates nothing for a key, and holds no pointers.
+// Unlike a map, it allocates nothing for a key, and holds no pointers. A Filter rules out most
+// absent keys before a lookup.
 package keyindex
 
 import (

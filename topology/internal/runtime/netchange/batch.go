@@ -106,6 +106,9 @@ func (m *changeBatch) Process(b *record.Batch) error {
 	in := b.Records
 	b.Records = in[:0]
 	for i := range in {
+		if i%prefetchKeys == 0 {
+			m.held.prefetch(in[i:])
+		}
 		passes, err := m.hold(&in[i])
 		if err != nil {
 			return err

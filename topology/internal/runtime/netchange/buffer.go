@@ -16,6 +16,8 @@ const (
 	// An oversized log is freed once it has been emptied that often in a row. Large and small
 	// checkpoints alternate in a backlog, and growing the log again allocates five times its size.
 	oversizedTurns = 16
+	// cachedBytes is the size up to which a buffer is expected to stay in the processor's caches.
+	cachedBytes = 256 << 10
 )
 
 // buffer has one value for each key, and returns them in the order of their last put. Beyond its
@@ -47,7 +49,7 @@ func (e entry) isRemoved() bool { return e[removedAt] == 1 }
 func (e entry) size() int       { return len(e) + indexBytes }
 
 func newBuffer(limit int, table verb.Table, group record.KeyGroup) *buffer {
-	b := &buffer{limit: limit, spill: spill{table: table, group: group}}
+	b := &buffer{limit: limit, spill: spill{table: table, group: group, pushed: keyindex.NewFilter(filterKeys)}}
 	b.index = keyindex.New(func(offset int) []byte { return b.entryAt(offset).key() })
 	return b
 }
@@ -59,15 +61,14 @@ func (b *buffer) entryAt(offset int) entry {
 func (b *buffer) isEmpty() bool { return b.live == 0 && b.spill.values == 0 }
 
 // prefetch loads the parts of the index and of the Bloom filter that find and put will need for the
-// first prefetchKeys records. A buffer that has not spilled is small enough for the processor's
-// caches, and needs no prefetch.
+// first prefetchKeys records. A small buffer stays in the processor's caches, and needs no prefetch.
 func (b *buffer) prefetch(records []record.Record) {
-	if b.spill.values == 0 {
+	if b.spill.values == 0 && b.bytes < cachedBytes {
 		return
 	}
 	for i := range min(len(records), prefetchKeys) {
 		b.index.Prefetch(records[i].Key)
-		b.spill.pushed.prefetch(records[i].Key)
+		b.spill.pushed.Prefetch(records[i].Key)
 	}
 }
 
@@ -147,7 +148,7 @@ func (b *buffer) prefetchPushes() {
 		e := b.entryAt(offset)
 		offset += len(e)
 		if !e.isRemoved() {
-			b.spill.pushed.prefetch(e.key())
+			b.spill.pushed.Prefetch(e.key())
 			b.spill.expect(e.key())
 			n++
 		}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/weirstream/weir/internal/base/sized"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/keyindex"
 	"github.com/weirstream/weir/topology/internal/runtime/tables"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
@@ -18,6 +19,8 @@ const (
 	pageBytes = 4 << 10
 	// prefetchKeys is the number of keys that are prefetched together.
 	prefetchKeys = 32
+	// filterKeys is the number of keys for which spill.pushed is sized. It takes 512 KiB.
+	filterKeys = 1 << 19
 )
 
 var errLost = step.Fatal(errors.New("a held change is missing from the state"))
@@ -38,7 +41,7 @@ type spill struct {
 	values uint64
 	// pushed is a Bloom filter of the pushed keys. For most keys that were never pushed, it lets
 	// get skip the lookup in the table.
-	pushed keyFilter
+	pushed keyindex.Filter
 
 	// The pushes with the numbers from first up to next are in head, in the stored pages from
 	// firstPage up to nextPage, and in tail.
@@ -66,7 +69,7 @@ func (s *spill) byKey(key []byte) []byte {
 
 // get returns the value of key, or nil. The value is valid until the next get or push.
 func (s *spill) get(key []byte) ([]byte, error) {
-	if s.values == 0 || !s.pushed.mayHave(key) {
+	if s.values == 0 || !s.pushed.MayHave(key) {
 		return nil, nil
 	}
 	_, value, err := s.load(key)
@@ -97,7 +100,7 @@ func (s *spill) push(key, value []byte) error {
 	}
 	s.next++
 	s.values++
-	s.pushed.add(key)
+	s.pushed.Add(key)
 
 	s.tail = sized.Append(s.tail, key)
 	if len(s.tail) < pageBytes {
@@ -133,7 +136,7 @@ func (s *spill) reset() error {
 	s.firstPage, s.nextPage = 0, 0
 	s.head = nil
 	s.tail = s.tail[:0]
-	s.pushed.forget()
+	s.pushed.Forget()
 	return nil
 }
 
