@@ -1,8 +1,6 @@
 package star
 
 import (
-	"bytes"
-
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/change"
 	"github.com/weirstream/weir/topology/step"
@@ -12,24 +10,21 @@ import (
 // A change asks a join when it is passed on to that join to get the dimension's row. Askers and the
 // versioner both decide that with keyWatch, so home knows which answers to wait for.
 
-// keyWatch tells whether a change of the fact concerns the foreign key of one join. A picker
-// (rows.go) copies chosen columns of a row into a buffer that it reuses, so the old and the new row
-// each need their own.
-type keyWatch struct{ before, after picker }
+// keyWatch tells whether a change of the fact concerns the foreign key of one join.
+type keyWatch struct {
+	// columns has the columns of the foreign key, and width is the fact's number of columns.
+	columns []Column
+	width   int
+}
 
-func (l *Layout) watchKey(i int) keyWatch { return keyWatch{l.questionPicker(i), l.questionPicker(i)} }
+func (l *Layout) watchKey(i int) keyWatch { return keyWatch{l.keyColumns(i), l.factWidth()} }
 
 // changes reports whether the fact is new or deleted, or has other values in the columns of the key.
 func (w *keyWatch) changes(before, after []byte) (bool, error) {
 	if before == nil || after == nil {
 		return before != nil || after != nil, nil
 	}
-	was, err := w.before.pick(before)
-	if err != nil {
-		return false, err
-	}
-	is, err := w.after.pick(after)
-	return !bytes.Equal(was, is), err
+	return differ(before, after, w.width, w.columns)
 }
 
 // asker is the result of Layout.Ask. Its pickers reduce the old and the new row to the columns of

@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"github.com/weirstream/weir/topology/internal/eval/rowlayout"
+	"github.com/weirstream/weir/topology/internal/runtime/change"
 	"github.com/weirstream/weir/topology/step"
 )
 
@@ -54,6 +55,40 @@ func appendRow(dst []byte, columns []Column, inputs []input) ([]byte, error) {
 		rowlayout.SetBits(dst[slots:], i, bits)
 	}
 	return dst, nil
+}
+
+// differ reports whether two rows of the given width have other values in any of the columns.
+func differ(a, b []byte, width int, columns []Column) (bool, error) {
+	if min(len(a), len(b)) < rowlayout.FixedSize(width) {
+		return false, errCorrupt
+	}
+	for _, c := range columns {
+		x, xOK := valueOf(a, width, c)
+		y, yOK := valueOf(b, width, c)
+		if !xOK || !yOK {
+			return false, errCorrupt
+		}
+		if !change.Same(x, y) {
+			return true, nil
+		}
+	}
+	return false, nil
+}
+
+// valueOf returns the text or the slot of a column, or nil for null. ok is false if the row is corrupt.
+func valueOf(row []byte, width int, c Column) (value []byte, ok bool) {
+	if rowlayout.IsNull(row, c.Index) {
+		return nil, true
+	}
+	slots, tail := rowlayout.Cut(row, width)
+	if !c.Text {
+		return rowlayout.Slot(slots, c.Index), true
+	}
+	from, to := rowlayout.Text(rowlayout.Bits(slots, c.Index))
+	if to > uint64(len(tail)) {
+		return nil, false
+	}
+	return tail[from:to], true
 }
 
 // picker copies some columns of a row into its own memory.
