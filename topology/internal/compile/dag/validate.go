@@ -144,7 +144,7 @@ type StepSetup struct {
 	Listed bool
 	// A star is a group of foreign-key joins that store their common left table only once; see
 	// package runtime/star. Star is set for the stage Rows that assembles their results. Answer is
-	// set for each of the joins, and encodes the right row that the join sends to that stage.
+	// set for each join and its left side, and encodes the right row that the join sends to that stage.
 	Star   *star.Layout
 	Answer func(dst, owner, left, right []byte, refers bool) ([]byte, error)
 	// Lookup and LookupKeys give a join the rows and the keys of a file; see lower/file_table.go.

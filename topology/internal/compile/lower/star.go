@@ -74,9 +74,11 @@ func (p *planner) dimension(l *star.Layout, i int, fact *stream) *stream {
 	ask.Entrance = true
 	questions := p.append(fact, ask)
 	questions.shape = left.Shape
+	setAnswer := func(s *dag.StepSetup) { s.Answer = l.Answers(i) }
+	side := dag.Configure(withoutRejects(o.BuildSide(verb.Left, left.From[0])), setAnswer)
 	questions = p.append(questions, physical.Step{
 		Name: o.Name + ".left", Role: dag.RoleSide, Does: "key " + left.Key.String() + " as the left input",
-		New: p.setUp(withoutRejects(o.BuildSide(verb.Left, left.From[0])), dag.ValidateNone, &left.Shape),
+		New: p.setUp(side, dag.ValidateNone, &left.Shape),
 	})
 	// The questions now have the foreign key as their key, and so are no longer in its subtask.
 	questions.route = unrouted
@@ -84,7 +86,7 @@ func (p *planner) dimension(l *star.Layout, i int, fact *stream) *stream {
 	// meet adds the step of the right side, the exchange, and last the verb, which markStar marks.
 	first := len(p.plan.Steps)
 	answers := p.meet(o, questions)
-	p.markStar(func(s *dag.StepSetup) { s.Answer = l.Answers(i) })
+	p.markStar(setAnswer)
 	for j := first; j < len(p.plan.Steps); j++ {
 		st := &p.plan.Steps[j]
 		st.Entrance = st.Role == dag.RoleSide

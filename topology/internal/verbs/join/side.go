@@ -27,7 +27,7 @@ type sideStep struct {
 	// the old and the new join key of a left row.
 	merged bool
 	// departed is nil unless the step is the left side of a foreign-key join that takes changes on
-	// arrival.
+	// arrival. It is nil in a star too, which orders the versions of a row itself.
 	departed *departedRows
 	// key is nil if records keep their key.
 	key *expression.Program
@@ -60,7 +60,7 @@ func (j *join) newSide(ctx *verb.Context, side int, input string) (verb.Operator
 	if p := ctx.Pairing; p != nil && p.Key[side] != nil {
 		s.useLookupKey(p)
 	}
-	if j.Kind == foreignKey && side == verb.Left && !j.Ordered && !j.Broadcast && s.pairing == nil {
+	if j.Kind == foreignKey && side == verb.Left && !j.Ordered && !j.Broadcast && s.pairing == nil && ctx.Answer == nil {
 		s.departed = new(departedRows)
 	}
 	apply, reject, class := s.streamRecord, ctx.Reject, byte(1)

@@ -18,14 +18,16 @@ func (h *primaryKeyJoin) Ahead(records []record.Record) int {
 	return n
 }
 
-// Ahead implements step.Ahead. It prefetches the right rows. Prefetching the trees of the left rows
-// takes extra work to compute their keys, which pays only while the state often misses the cache.
+// Ahead implements step.Ahead. It prefetches the right rows, and the nodes of the trees of left
+// rows. That pays for state in memory too, because each node costs several misses of the CPU cache.
 func (h *foreignKeyJoin) Ahead(records []record.Record) int {
 	n := h.right.Warm(records, h.ctx.Group)
+	wanted := firstReferrerKey
 	if tables.Fetching(h.right) {
-		h.referrers.WarmRoots(records[:n], h.ctx.Group, nil)
-		h.referrers.WarmLeaves(records[:n], h.ctx.Group, referrerKey)
+		wanted = referrerKey
 	}
+	h.referrers.WarmRoots(records[:n], h.ctx.Group, nil)
+	h.referrers.WarmLeaves(records[:n], h.ctx.Group, wanted)
 	return n
 }
 
@@ -39,3 +41,7 @@ func referrerKey(r *record.Record) []byte {
 	}
 	return e.key
 }
+
+// firstReferrerKey is referrerKey for state in memory. For a change of a right row, it selects only
+// the first leaf, because a whole tree would not stay in the CPU cache.
+func firstReferrerKey(r *record.Record) []byte { return present(referrerKey(r)) }
