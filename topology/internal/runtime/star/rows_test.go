@@ -3,6 +3,7 @@ package star
 import (
 	"bytes"
 	"errors"
+	"slices"
 	"testing"
 
 	"github.com/weirstream/weir/topology/internal/eval/rowlayout"
@@ -22,13 +23,14 @@ func allRows() (rows [][]byte) {
 				continue
 			}
 			bits := uint64(choice)
-			if text := []string{"", "a", "b"}[choice]; c.Text {
+			if c.Text {
+				text := []string{"", "a", "b"}[choice]
 				bits, tail = rowlayout.OfText(len(tail), len(text)), append(tail, text...)
 			}
 			rowlayout.SetPresent(row, i)
 			rowlayout.SetBits(row[rowlayout.FlagsSize(len(textsAndNumber)):], i, bits)
 		}
-		rows = append(rows, append(row, tail...))
+		rows = append(rows, slices.Concat(row, tail))
 	}
 	return rows
 }
@@ -42,7 +44,8 @@ func TestRowsDifferIfTheirPickedColumnsDo(t *testing.T) {
 			x, errA := first.pick(a)
 			y, errB := second.pick(b)
 			differs, err := differ(a, b, width, key)
-			if err = errors.Join(errA, errB, err); err != nil || differs == bytes.Equal(x, y) {
+			err = errors.Join(errA, errB, err)
+			if err != nil || differs == bytes.Equal(x, y) {
 				t.Fatalf("differ(%x, %x) = %v, %v", a, b, differs, err)
 			}
 		}
