@@ -28,16 +28,15 @@ type Home struct {
 
 	// waiting has, by the key of the fact, the queued versions and answers that cannot be applied
 	// yet. spare has empty values of the type waits, for reuse.
-	waiting waiting
+	waiting map[string]*waits
 	spare   []*waits
 	// load is the sum over waiting.
 	load load
 
-	// key, its hash, entry and waits belong to the current record. entry is the stored state of its
-	// fact: the two rows, and for each join a link, which has the foreign key and whether it has a match.
+	// key, entry and waits belong to the current record. entry is the stored state of its fact: the
+	// two rows, and for each join a link, which has the foreign key and whether it has a match.
 	// listed is true if waiting already has those waits, so that Parts need not add them.
 	key    []byte
-	hash   uint64
 	entry  entry
 	waits  *waits
 	listed bool
@@ -96,7 +95,7 @@ func (b *builder) build(inputs []input, replaced uint64) (_ []byte, err error) {
 // NewHome returns the home of a star for one subtask. sources has the names of the job's sources.
 func NewHome(l *Layout, sources []string) *Home {
 	h := &Home{joins: l.Joins, sources: sources, inputs: []input{{width: l.factWidth()}}}
-	h.waiting = newWaiting()
+	h.waiting = map[string]*waits{}
 	h.entry.links = make([]link, len(l.Joins))
 	for i, j := range l.Joins {
 		h.inputs = append(h.inputs, input{width: j.Width})
@@ -149,8 +148,7 @@ func (h *Home) Take(r *record.Record, row, parts []byte) error {
 // filled from stored. Waits are stored only for a checkpoint. While they are in memory, the stored
 // copy is outdated, so it is needed only after a restore.
 func (h *Home) findWaits(group record.KeyGroup, stored []byte) error {
-	h.waits, h.hash = h.waiting.find(h.key)
-	h.listed = h.waits != nil
+	h.waits, h.listed = h.waiting[string(h.key)]
 	if h.listed {
 		return nil
 	}
@@ -312,14 +310,14 @@ func (h *Home) Parts() []byte {
 	switch {
 	case h.waits.isEmpty():
 		if h.listed {
-			h.waiting.remove(h.waits)
+			delete(h.waiting, string(h.key))
 		}
 		if len(h.spare) < maxSpare && h.waits.isSmall() {
 			h.waits.reset()
 			h.spare = append(h.spare, h.waits)
 		}
 	case !h.listed:
-		h.waiting.add(h.key, h.hash, h.waits)
+		h.waiting[string(h.key)] = h.waits
 	}
 	return h.parts
 }
@@ -328,8 +326,8 @@ func (h *Home) Parts() []byte {
 // the stage can call AllParts for each of them before a checkpoint.
 func (h *Home) Unstored() iter.Seq2[record.KeyGroup, []byte] {
 	return func(yield func(record.KeyGroup, []byte) bool) {
-		for w := range h.waiting.all() {
-			if !yield(w.group, w.key) {
+		for key, w := range h.waiting {
+			if !yield(w.group, []byte(key)) {
 				return
 			}
 		}
@@ -341,7 +339,6 @@ func (h *Home) AllParts(key, row, parts []byte) ([]byte, error) {
 	if _, err := h.entry.read(row, parts); err != nil {
 		return nil, err
 	}
-	w, _ := h.waiting.find(key)
-	h.parts = h.entry.appendParts(h.parts[:0], h.joins, w)
+	h.parts = h.entry.appendParts(h.parts[:0], h.joins, h.waiting[string(key)])
 	return h.parts, nil
 }

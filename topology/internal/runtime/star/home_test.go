@@ -51,8 +51,8 @@ func TestHomeReusesOnlySmallWaits(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if h.waiting.size > 0 || len(h.spare) != spare {
-			t.Errorf("after a fact of %d bytes, %d wait and %d are spare", size, h.waiting.size, len(h.spare))
+		if len(h.waiting) > 0 || len(h.spare) != spare {
+			t.Errorf("after a fact of %d bytes, %d wait and %d are spare", size, len(h.waiting), len(h.spare))
 		}
 	}
 }

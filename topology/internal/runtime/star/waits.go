@@ -16,7 +16,6 @@ import (
 // They are stored as the number of answers (uvarint), the answers, and the versions. Each has its
 // length in front.
 type waits struct {
-	listing
 	group record.KeyGroup
 	// versions has the oldest first. A version that arrived at an empty queue is kept as its bytes.
 	// Any other is kept as recordMark and its whole record; see Home.enqueue.
@@ -76,9 +75,9 @@ func (w *waits) isEmpty() bool {
 	return len(w.versions) == 0 && !slices.ContainsFunc(w.answers, func(list []answer) bool { return len(list) > 0 })
 }
 
-// isSmall reports whether the key, the chunk and the lists of w hold little memory, however few
-// elements are left in them.
-func (w *waits) isSmall() bool { return w.copied+cap(w.key) <= maxSmall }
+// isSmall reports whether the chunk and the lists of w hold little memory, however few elements are
+// left in them.
+func (w *waits) isSmall() bool { return w.copied <= maxSmall }
 
 // reset makes an empty w reuse its memory.
 func (w *waits) reset() { w.chunk, w.copies, w.copied = w.chunk[:0], 0, 0 }
