@@ -150,6 +150,8 @@ race-all: ## the race detector on all tests of those packages
 OTHER_VARIANTS = $(shell grep -rlE --include='*.go' --exclude-dir='.?*' '^//go:build.*(planted|purego)' . | xargs -n1 dirname | sort -u)
 .PHONY: lint
 lint: export GOGC ?= 400
+# Without a limit, that setting lets the linter grow to more than 9 GB.
+lint: export GOMEMLIMIT ?= 3GiB
 # Its cache has absolute paths. With those of another checkout, the exclusions in .golangci.yml would not match.
 lint: export GOLANGCI_LINT_CACHE := $(CURDIR)/.cache/golangci-lint
 lint: ## golangci-lint, which is installed at the first run
