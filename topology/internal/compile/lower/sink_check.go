@@ -13,11 +13,12 @@ import (
 // A record that a destination cannot take blocks its partition of the topic. If the destination can
 // tell that from the value alone, each sink of that topic asks it first, and applies on_error.
 
-// valueCheck returns the check of the destination that reads a topic, or nil.
-func (p *planner) valueCheck(topic string) func(value []byte) error {
+// valueCheck returns the destination that reads a topic if that checks values, or else nil.
+func (p *planner) valueCheck(topic string) kind.ValueChecker {
 	for _, reader := range p.graph.ReadingBack() {
-		if checker, checks := reader.Destination.(kind.ValueChecker); checks && reader.Topic == topic {
-			return checker.ValueCheck()
+		checker, checks := reader.Destination.(kind.ValueChecker)
+		if checks && reader.Topic == topic && checker.ValueCheck() != nil {
+			return checker
 		}
 	}
 	return nil
@@ -25,7 +26,7 @@ func (p *planner) valueCheck(topic string) func(value []byte) error {
 
 // checkedStep takes the place of encodeStep. A record that fails the check keeps its former value,
 // which is the one that a dead letter needs.
-func checkedStep(name string, from format.Shape, to format.Format, check func([]byte) error) physical.Step {
+func checkedStep(name string, from format.Shape, to format.Format, checker kind.ValueChecker) physical.Step {
 	st := encodeStep(name, from, to)
 	st.Does += " for its destination"
 	st.New = func(ctx dag.OperatorContext) (verb.Operator, error) {
@@ -34,6 +35,7 @@ func checkedStep(name string, from format.Shape, to format.Format, check func([]
 			return nil, err
 		}
 
+		check := checker.ValueCheck()
 		apply := func(b *record.Batch, r *record.Record) (bool, error) {
 			encoded := *r
 			if encoder != nil {

@@ -48,7 +48,7 @@ type WriterChecker interface {
 // ValueChecker is an optional interface of a Compiled. It lets each sink of the topic refuse a value
 // that the destination could never take, so that the record goes to on_error.
 type ValueChecker interface {
-	// ValueCheck returns the check of an encoded value, or nil. Any goroutine may call the result.
+	// ValueCheck returns a new check of encoded values, or nil. The check belongs to one goroutine.
 	ValueCheck() func(value []byte) error
 }
 

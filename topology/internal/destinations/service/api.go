@@ -11,7 +11,7 @@ import (
 )
 
 // With the section api, the records go to an existing HTTP API as plain JSON. This file compiles that
-// section. api_row.go reads a record, api_request.go joins records into a request, and
+// section. api_row.go and api_split.go read a record, api_request.go joins records into a request, and
 // api_destination.go sends it. api_batches.go and api_single.go have the writers of the two modes.
 
 // The parts of a request that a record can give. The field for each has the name partPrefix + part.

@@ -10,6 +10,7 @@ import (
 type batchWriter struct {
 	to        *apiDestination
 	partition int32
+	rows      *rowReader
 	*turns
 	// held has the taken records of a request that the next batch completes.
 	held apiRequest
@@ -23,7 +24,7 @@ func (w *batchWriter) Write(ctx, calls context.Context, b destination.Batch) (de
 
 	// The loop repeats only if the held records form a request by themselves.
 	for {
-		q, taken, isComplete, err := w.to.nextRequest(w.held, b)
+		q, taken, isComplete, err := w.to.nextRequest(w.rows, w.held, b)
 		switch {
 		case err != nil:
 			return destination.Progress{}, refusal(err)

@@ -39,9 +39,9 @@ func newAPIDestination(to *Delivery, env destination.Env) *apiDestination {
 // Writer implements destination.Destination.
 func (d *apiDestination) Writer(partition int32) destination.Writer {
 	if d.API.isSingle {
-		return &singleWriter{to: d, partition: partition, acknowledged: map[recordID]bool{}}
+		return &singleWriter{to: d, partition: partition, rows: d.API.newReader(), acknowledged: map[recordID]bool{}}
 	}
-	return &batchWriter{to: d, partition: partition, turns: newTurns(d.throttle)}
+	return &batchWriter{to: d, partition: partition, rows: d.API.newReader(), turns: newTurns(d.throttle)}
 }
 
 // Calls returns the counters of the requests, as serviceDestination.Calls does.

@@ -43,12 +43,12 @@ type apiRequest struct {
 // has no records at the start of a request. isComplete is false if the next batch may have further
 // records for it. An error is that of the first record.
 func (d *apiDestination) nextRequest(
-	held apiRequest, b destination.Batch,
+	rows *rowReader, held apiRequest, b destination.Batch,
 ) (_ apiRequest, taken int, isComplete bool, _ error) {
 	q := held
 	for i := range b.Records {
 		r := &b.Records[i]
-		next, err := d.API.read(r.Value)
+		next, err := rows.read(r.Value)
 		if q.count > 0 && (next == nil || !q.takes(next) || !q.continuesAt(r.Offset, b.Starts)) {
 			return q, i, true, nil
 		}
@@ -80,6 +80,11 @@ func (q *apiRequest) takes(next *row) bool {
 }
 
 func (q *apiRequest) add(r *record.Record, next *row) {
+	// Doubling copies a large request less often than append would.
+	if size := len(",") + len(next.body); size > cap(q.bodies)-len(q.bodies) {
+		q.bodies = slices.Grow(q.bodies, len(q.bodies)+size)
+	}
+
 	if q.count == 0 {
 		q.target, q.first, q.timestamp = next.target, r.Offset, r.Timestamp
 	} else {
@@ -91,8 +96,8 @@ func (q *apiRequest) add(r *record.Record, next *row) {
 // encode returns the request with its idempotency key. That key covers the time and the content too,
 // because a recreated topic uses its offsets again.
 func (d *apiDestination) encode(q *apiRequest, partition int32) (_ *httpapi.Request, err error) {
-	identity := fmt.Appendf(nil, "%s/%d/%d-%d/%d/%s", d.topic, partition, q.first, q.last, q.timestamp, q.bodies)
-	key := uuid.NewSHA1(keySpace, identity).String()
+	position := fmt.Appendf(nil, "%s/%d/%d-%d/%d/", d.topic, partition, q.first, q.last, q.timestamp)
+	key := uuid.NewSHA1(keySpace, append(position, q.bodies...)).String()
 
 	r := &httpapi.Request{Method: q.method, Header: http.Header{endpoint.IdempotencyHeader: {key}}}
 	if d.API.isSingle {

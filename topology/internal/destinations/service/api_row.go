@@ -1,9 +1,7 @@
 package service
 
 import (
-	"bytes"
 	"encoding/json"
-	"encoding/json/jsontext"
 	"errors"
 	"fmt"
 	"maps"
@@ -21,13 +19,8 @@ import (
 // writer does it again, because the topic may have records of other producers, or of an earlier
 // pipeline with other hosts.
 
-// space has the white space of JSON.
-const space = " \t\r\n"
-
 // sampleKey is as long as an idempotency key.
 const sampleKey = "00000000-0000-0000-0000-000000000000"
-
-var errNoObject = errors.New("the value is not a JSON object")
 
 // row is a record for an API.
 type row struct {
@@ -50,10 +43,29 @@ func (t *target) equals(other *target) bool {
 		maps.EqualFunc(t.header, other.header, slices.Equal)
 }
 
-// read returns the row in a value. Its errors quote no more of the value than a host or the name of a
-// header.
-func (a *API) read(value []byte) (*row, error) {
-	body, fields, err := splitParts(value, a.urlColumns())
+// rowReader reads the values of records for an API. It belongs to one goroutine.
+type rowReader struct {
+	*API
+	// splitter.columns has the column for each placeholder of the API's URL.
+	splitter
+	// accepted has the latest values that have given a valid URL, or is nil.
+	accepted []string
+}
+
+func (a *API) newReader() *rowReader {
+	var columns []string
+	if a.URL != nil {
+		for _, name := range a.URL.Names {
+			columns = append(columns, a.Column(name))
+		}
+	}
+	return &rowReader{API: a, splitter: newSplitter(columns)}
+}
+
+// read returns the row in a value. Its body is valid until the next call. The errors quote no more of
+// the value than a host or the name of a header.
+func (a *rowReader) read(value []byte) (*row, error) {
+	body, fields, err := a.split(value)
 	if err != nil {
 		return nil, err
 	}
@@ -73,57 +85,13 @@ func (a *API) read(value []byte) (*row, error) {
 	if r.values, err = a.valuesOf(fields); err != nil {
 		return nil, err
 	}
-	if _, err := a.urlOf(&r.target, sampleKey); err != nil {
-		return nil, err
+	if a.accepted == nil || !slices.Equal(r.values, a.accepted) {
+		if _, err := a.urlOf(&r.target, sampleKey); err != nil {
+			return nil, err
+		}
+		a.accepted = r.values
 	}
 	return r, nil
-}
-
-// urlColumns returns the column for each placeholder of the API's URL.
-func (a *API) urlColumns() (columns []string) {
-	if a.URL != nil {
-		for _, name := range a.URL.Names {
-			columns = append(columns, a.Column(name))
-		}
-	}
-	return columns
-}
-
-// splitParts returns a JSON object without the fields that give parts of the request. It keeps the
-// spelling and the order of the other fields. fields has the values of those parts, and of columns.
-func splitParts(value []byte, columns []string) (body []byte, fields map[string][]byte, _ error) {
-	d := jsontext.NewDecoder(bytes.NewBuffer(value), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
-	if start, err := d.ReadToken(); err != nil || start.Kind() != '{' {
-		return nil, nil, errNoObject
-	}
-
-	body, fields = append(make([]byte, 0, len(value)), '{'), map[string][]byte{}
-	for d.PeekKind() == '"' {
-		from := d.InputOffset()
-		token, err := d.ReadToken()
-		if err != nil {
-			return nil, nil, errNoObject
-		}
-		name := token.String()
-		member, err := d.ReadValue()
-		if err != nil {
-			return nil, nil, errNoObject
-		}
-
-		end := int(d.InputOffset())
-		part, hasPrefix := strings.CutPrefix(name, partPrefix)
-		isPart := hasPrefix && slices.Contains(parts, part)
-		if isPart || slices.Contains(columns, name) {
-			fields[strings.Clone(name)] = value[end-len(member) : end] // the other names stay on the stack
-		}
-		if !isPart {
-			body = append(append(body, bytes.TrimLeft(value[from:end], ","+space)...), ',')
-		}
-	}
-	if _, err := d.ReadToken(); err != nil || len(bytes.Trim(value[d.InputOffset():], space)) > 0 {
-		return nil, nil, errNoObject
-	}
-	return append(bytes.TrimSuffix(body, []byte(",")), '}'), fields, nil
 }
 
 // readPart sets one part of r from the JSON of its field. With null, the API's own setting applies.
@@ -198,12 +166,11 @@ func checkHeader(name, value string) error {
 }
 
 // valuesOf returns the text for each placeholder of the URL.
-func (a *API) valuesOf(fields map[string][]byte) ([]string, error) {
-	values := make([]string, len(a.URL.Names))
-	for i, name := range a.URL.Names {
-		column := a.Column(name)
+func (a *rowReader) valuesOf(fields map[string][]byte) ([]string, error) {
+	values := make([]string, len(a.columns))
+	for i, column := range a.columns {
 		switch given := fields[column]; {
-		case name == keyPlaceholder:
+		case a.URL.Names[i] == keyPlaceholder:
 		case given == nil || strings.IndexByte("n[{", given[0]) >= 0:
 			return nil, fmt.Errorf("the URL needs the column %s, which is null or nested; "+
 				"filter such rows out, or give them a value", column)

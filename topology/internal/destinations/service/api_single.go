@@ -28,6 +28,7 @@ func idOf(r *record.Record) recordID { return recordID{r.Offset, r.Timestamp} }
 type singleWriter struct {
 	to        *apiDestination
 	partition int32
+	rows      *rowReader
 	// acknowledged has the records of the current batch that the API has accepted, but that are not
 	// taken, because they follow a failed one.
 	acknowledged map[recordID]bool
@@ -140,7 +141,7 @@ func (w *singleWriter) start(ctx, calls context.Context, f *flight, r *record.Re
 }
 
 func (w *singleWriter) encode(r *record.Record) (*httpapi.Request, error) {
-	next, err := w.to.API.read(r.Value)
+	next, err := w.rows.read(r.Value)
 	if err != nil {
 		return nil, refusal(err)
 	}

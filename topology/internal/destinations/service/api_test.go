@@ -1,6 +1,7 @@
 package service
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -147,7 +148,7 @@ func TestARecreatedTopicHasOtherKeys(t *testing.T) {
 }
 
 func TestARowGivesOnlyTheAllowedParts(t *testing.T) {
-	a := &API{API: &httpapi.API{}, fromRow: []string{partBody}}
+	a := (&API{API: &httpapi.API{}, fromRow: []string{partBody}}).newReader()
 	for value, want := range map[string]string{
 		`{"__weir_method":"DELETE"}`: "does not allow", `{"__weir_\u0075rl":"http://a.test"}`: "does not allow",
 		`{"__weir_body":"1,2"}`: "cannot be in a batch", `{"__weir_body":null}`: "is null", `[]`: "not a JSON object",
@@ -159,17 +160,38 @@ func TestARowGivesOnlyTheAllowedParts(t *testing.T) {
 	}
 }
 
+func TestAReaderKeepsNothingOfEarlierRows(t *testing.T) {
+	address, _ := httpapi.ParseURL("http://api.test/{{id}}")
+	rows := (&API{API: &httpapi.API{URL: address}}).newReader()
+	for _, c := range []struct{ value, want string }{
+		{`{"id":".."}`, "the segment"}, {`{"id":".."}`, "the segment"}, {`{"id":7}`, "<nil>"}, {`{"id":7}`, "<nil>"},
+		{`{"id":""}`, "is empty"}, {`{"id":7}`, "<nil>"}, {`{"other":7}`, "needs the column id"},
+	} {
+		if _, err := rows.read([]byte(c.value)); !strings.Contains(fmt.Sprint(err), c.want) {
+			t.Errorf("%s: got %v, want %s", c.value, err, c.want)
+		}
+	}
+}
+
 func FuzzSplitParts(f *testing.F) {
 	for _, seed := range []string{
 		`{}`, ` { "a" : [1, 2] , "__weir_url":"x" ,"b":{"__weir_url":1}} `, `{"__weir_body":1}`,
-		`{"a":1,}`, "{}\v", `{"a":"\ud800"}`, `{"a":1}x`, `{"a"`,
+		`{"a":1,}`, "{}\v", `{"a":"\ud800"}`, `{"a":1}x`, `{"a"`, `{ }`, "{\"a\":\"\xff\"}", "{\"a\":\"\t\"}",
+		`{ "a" : [1, 2] , "__weir_url":"x" ,"b":{"__weir_url":1} }`, `{"a":1,"a":2,"__weir_x":3}`,
 	} {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, value []byte) {
 		var want, got map[string]json.RawMessage
 		invalid := json.Unmarshal(value, &want)
-		body, fields, err := splitParts(value, slices.Collect(maps.Keys(want)))
+		s := newSplitter(slices.Collect(maps.Keys(want)))
+		// The lister refuses a text that starts with a space.
+		unlisted, _, unlistedErr := s.split(append([]byte(" "), value...))
+		unlisted = bytes.Clone(unlisted)
+		body, fields, err := s.split(value)
+		if !bytes.Equal(body, unlisted) {
+			t.Fatalf("%q gives %q, %v, and without the lister %q, %v", value, body, err, unlisted, unlistedErr)
+		}
 		if err != nil {
 			return
 		}

@@ -66,8 +66,9 @@ func (d Compiled) ValueCheck() func([]byte) error {
 	if d.API == nil {
 		return nil
 	}
+	rows := d.API.newReader()
 	return func(value []byte) error {
-		_, err := d.API.read(value)
+		_, err := rows.read(value)
 		return err
 	}
 }
