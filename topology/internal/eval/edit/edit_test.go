@@ -44,6 +44,9 @@ var splices = []struct{ in, edits, want string }{
 	{`{ "a":1 }`, `a`, `{ }`},
 	{`{"a":1}`, `a;b=2`, `{"b":2}`},
 	{`{}`, `a.b.c=1;a.d=null;e.f;g=null`, `{"a":{"b":{"c":1},"d":null},"g":null}`},
+	{"{ \"a\": {} \n}", `b=2`, "{ \"a\": {},\"b\":2 \n}"},
+	{`{ }`, `b=2`, `{"b":2 }`},
+	{`{"a":1} `, `b=2`, `{"a":1,"b":2} `},
 	{`{"a":null}`, `a.b=1`, `{"a":{"b":1}}`},
 	{`{"a":null}`, `a.b=null;c.d=null;a.e`, `{"a":null}`},
 	{`{"s":"secret","x":1,"x":2,"\u0073":"secret"}`, `s="*"`, `{"x":1,"x":2,"\u0073":"*"}`},
@@ -162,10 +165,26 @@ func FuzzSplice(f *testing.F) {
 			t.Fatalf("got %s, want %v", got, want)
 		}
 		checkMembers(t, tree, in, got)
+		checkAppendNew(t, tree, in, values, got)
 		if again, err := tree.Append(nil, in, values); err != nil || !bytes.Equal(again, got) {
 			t.Fatalf("the second use of the tree gives %s, %v, want %s", again, err, got)
 		}
 	})
+}
+
+// checkAppendNew compares AppendNew with the result of Append, if the valid value in has no edited member.
+func checkAppendNew(t *testing.T, tree *Field, in []byte, values []row.Value, want []byte) {
+	t.Helper()
+	for _, c := range tree.children {
+		found := make([][]byte, 1)
+		if lazyjson.Fields(in, []string{c.name()}, found) != nil || found[0] != nil {
+			return
+		}
+		c.last = 0 // as after an object that has the member
+	}
+	if got, err := (Writer{tree: tree}).AppendNew(nil, in, values); err != nil || !bytes.Equal(got, want) {
+		t.Fatalf("AppendNew gives %s, %v, want %s", got, err, want)
+	}
 }
 
 func TestParsePath(t *testing.T) {

@@ -122,10 +122,7 @@ func (f *Field) locate(object []byte) error {
 	if text := bytes.TrimSpace(object); len(text) > 0 && text[0] != '{' {
 		return f.notAnObject(typeOf(text))
 	}
-	f.members = f.members[:0]
-	for _, c := range f.children {
-		c.last = -1
-	}
+	f.forget()
 	if f.lister == nil {
 		f.lister = lazyjson.NewLister()
 	}
@@ -138,6 +135,14 @@ func (f *Field) locate(object []byte) error {
 		f.members = append(f.members, m)
 		return nil
 	})
+}
+
+// forget clears what locate has found.
+func (f *Field) forget() {
+	f.members = f.members[:0]
+	for _, c := range f.children {
+		c.last = -1
+	}
 }
 
 // appendValue appends the new text of a member. f is nil if the member is not edited, and old is

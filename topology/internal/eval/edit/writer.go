@@ -1,6 +1,8 @@
 package edit
 
 import (
+	"bytes"
+
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/row"
@@ -29,6 +31,21 @@ func (w Writer) Append(dst, old []byte, values []row.Value) ([]byte, error) {
 		return w.rows.append(dst, old, values)
 	}
 	return w.tree.Append(dst, lazyjson.TrimBOM(old), values)
+}
+
+// AppendNew is Append without a scan, for a JSON value that the caller has scanned already. That
+// scan must have shown that the value is valid, and has none of the edited top-level members.
+func (w Writer) AppendNew(dst, object []byte, values []row.Value) (_ []byte, err error) {
+	if object[0] != '{' || object[len(object)-1] != '}' {
+		return w.Append(dst, object, values)
+	}
+
+	w.tree.forget()
+	end := len(bytes.TrimRight(object[:len(object)-1], " \t\r\n"))
+	if dst, err = w.tree.appendMissing(append(dst, object[:end]...), end > len("{"), values); err != nil {
+		return nil, err
+	}
+	return append(dst, object[end:]...), nil
 }
 
 // rowEditor makes an output row from an input row.

@@ -31,6 +31,8 @@ type applier struct {
 	*application
 	arguments *expression.Program
 	writer    edit.Writer
+	// target is the index in Frame.Found of the top-level member that gets the result, or -1 for rows.
+	target int
 
 	// queue has the records, and answers has an element for each of them.
 	queue   backlog
@@ -56,6 +58,8 @@ type answer struct {
 	// result is JSON, or nil for null.
 	result []byte
 	err    error
+	// isNew is true if a scan has shown that the record is valid JSON without the member for the result.
+	isNew bool
 }
 
 var (
@@ -67,7 +71,10 @@ var (
 func newApplier(ctx *verb.Context, s *settings, a *application) (_ verb.Async, err error) {
 	o := &applier{
 		application: a, arguments: ctx.Program(a.result.Value), queue: backlog{pool: new(pool)},
-		writer: edit.NewWriter(&a.in, ctx.Output, []verb.Edit{a.result}),
+		writer: edit.NewWriter(&a.in, ctx.Output, []verb.Edit{a.result}), target: -1,
+	}
+	if a.in.Format == format.JSON {
+		o.target = ctx.Frame.AlsoFind(a.result.Path[:1])[0]
 	}
 	o.Each = ctx.Each(verb.Func(o.take))
 	o.dispatcher, err = newDispatcher(ctx, s, o, false) // not keyed: one entry per item
@@ -86,7 +93,7 @@ func (o *applier) take(_ *record.Batch, r *record.Record) (keep bool, err error)
 	}
 
 	arguments, cause := o.evaluate(current)
-	a := answer{err: cause}
+	a := answer{err: cause, isNew: current.Value != nil && o.lacksTarget()}
 	if arguments != nil && o.builtin != nil {
 		a.result = o.builtin.result(o.watermark)
 		o.resultBytes += len(a.result)
@@ -144,6 +151,16 @@ func (o *applier) evaluate(r *record.Record) ([]byte, error) {
 	return nil, errNoObject
 }
 
+// lacksTarget returns answer.isNew for the record that evaluate has loaded. The arguments usually
+// have needed the scan already, so that release can do without another one.
+func (o *applier) lacksTarget() bool {
+	if o.target < 0 {
+		return false
+	}
+	found, err := o.ctx.Frame.Found()
+	return err == nil && found[o.target] == nil
+}
+
 // open implements handler. An entry needs no preparation, because the functions have no state.
 func (*applier) open(*entry) error { return nil }
 
@@ -165,7 +182,8 @@ func (o *applier) apply(e *entry, outcome *service.Outcome) error {
 		return err
 	}
 
-	var a answer
+	waiting := &o.answers[e.first.record.Offset-o.released]
+	a := answer{isNew: waiting.isNew}
 	switch {
 	case len(outcome.Rejections) > 0:
 		a.err = rejection(outcome.Rejections[0])
@@ -178,7 +196,7 @@ func (o *applier) apply(e *entry, outcome *service.Outcome) error {
 		a = answer{err: deadletter.FunctionError{Function: o.result.Through, Cause: cause}}
 	}
 
-	o.answers[e.first.record.Offset-o.released] = a
+	*waiting = a
 	o.resultBytes += len(a.result)
 	e.first.done = true
 	return nil
@@ -249,7 +267,7 @@ func (o *applier) release(b *record.Batch, r *record.Record, a answer) error {
 	}
 	out := *current
 	if out.Value != nil && a.err == nil {
-		out.Value, a.err = o.withResult(b, out.Value, a.result)
+		out.Value, a.err = o.withResult(b, out.Value, a)
 	}
 
 	if a.err != nil {
@@ -263,15 +281,20 @@ func (o *applier) release(b *record.Batch, r *record.Record, a answer) error {
 	return nil
 }
 
-func (o *applier) withResult(b *record.Batch, value, result []byte) (_ []byte, err error) {
+func (o *applier) withResult(b *record.Batch, value []byte, a answer) (_ []byte, err error) {
 	var v row.Value
-	if result != nil {
-		if v, err = row.FromJSON(result); err != nil {
+	if a.result != nil {
+		if v, err = row.FromJSON(a.result); err != nil {
 			return nil, err
 		}
 	}
 
-	if o.buf, err = o.writer.Append(o.buf[:0], value, []row.Value{v}); err != nil {
+	if a.isNew {
+		o.buf, err = o.writer.AppendNew(o.buf[:0], value, []row.Value{v})
+	} else {
+		o.buf, err = o.writer.Append(o.buf[:0], value, []row.Value{v})
+	}
+	if err != nil {
 		return nil, err
 	}
 	return format.Copy(b, o.buf), nil
