@@ -49,8 +49,10 @@ type enricher struct {
 	// start is the moment from which the cache measures its times.
 	start time.Time
 
-	// input is the record in ctx.Frame, and candidate the one in onFrame.
+	// input has the row that ctx.Frame reads, and candidate is the record in onFrame.
 	input, candidate record.Record
+	// keyed is the record of the latest call of Key, unless Emit was called since. It is nil over a table.
+	keyed *record.Record
 	// values has the fields of one result, and results has the encoded results of one record.
 	values   []row.Value
 	results  [][]byte
@@ -83,21 +85,28 @@ func (e *enricher) topic(source int32) string {
 }
 
 // load makes r, or the new row if r is a change of a table, the input of the expressions. It
-// reports false if there is no value.
+// reports false if there is no value. A record of a stream with a known answer is scanned only once:
+// Key reuses the scan that has validated it, and so does the call of Emit that follows.
 func (e *enricher) load(r *record.Record) (present bool, err error) {
 	e.input = *r
 	if e.overTable {
 		err = stage.OpenChange(&e.input)
+		e.ctx.Frame.Load(&e.input)
+	} else if r != e.keyed {
+		e.ctx.Frame.Load(r)
 	}
-
-	e.ctx.Frame.Load(&e.input)
+	e.keyed = nil
 	return e.input.Value != nil, err
 }
 
 // Key implements call.Enricher. If the key fails for a row of a table, Key applies on_error itself
 // and turns the change into a deletion, so that the result of the old row does not stay.
 func (e *enricher) Key(r *record.Record) ([]byte, error) {
+	e.keyed = nil // r may be the memory of an earlier record
 	key, cause := e.keyOf(r)
+	if !e.overTable {
+		e.keyed = r
+	}
 	if cause == nil || !e.overTable {
 		return key, cause
 	}
