@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"bufio"
 	"cmp"
 	"encoding/json"
 	"fmt"
@@ -23,6 +24,9 @@ import (
 
 // This file prints the results, dead letters and warnings of weir dev and weir playground. Other
 // commands also use writeWarning and oneLine.
+
+// outputBuffer is the size of the writes of a command that prints many records.
+const outputBuffer = 64 << 10
 
 // result is a record that the pipeline wrote, as --output json prints it. Key and Value are nil if
 // the record has none.
@@ -105,18 +109,19 @@ func (a attributes) column(r *embedded.Record) string {
 func writeResults(
 	w io.Writer, spec topology.Spec, topics []string, results map[string][]embedded.Record, output string,
 ) error {
-	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	out := bufio.NewWriterSize(w, outputBuffer) // the table writes each cell and each gap by itself
+	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	for _, topic := range topics {
 		set := attributesOf(spec, topic)
 		for _, r := range results[topic] {
 			if output != "json" {
 				fmt.Fprintf(table, "%s\t%s\t%s%s\n", topic, readable(r.Key), readable(r.Value), set.column(&r))
-			} else if err := json.NewEncoder(w).Encode(set.result(topic, &r)); err != nil {
+			} else if err := json.NewEncoder(out).Encode(set.result(topic, &r)); err != nil {
 				return err
 			}
 		}
 	}
-	return table.Flush()
+	return cmp.Or(table.Flush(), out.Flush())
 }
 
 // readable returns bytes for the text output. Invalid UTF-8 and text with a C0 control character are

@@ -219,7 +219,7 @@ The state of one subtask at a time is put together in state.dir, or in the direc
 // rows are printed, dump formats the error with %v instead of wrapping it, and LookInto does not
 // recognize it.
 func (s *stateCommand) dump(ctx context.Context, v *view.View, operators []string) error {
-	out := bufio.NewWriterSize(stdout{s.cmd.OutOrStdout()}, 64<<10)
+	out := bufio.NewWriterSize(stdout{s.cmd.OutOrStdout()}, outputBuffer)
 	p := render.NewProgress(s.cmd.ErrOrStderr())
 	var line []byte
 	rows := int64(0)

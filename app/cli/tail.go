@@ -191,7 +191,7 @@ func (t *tailCommand) print(ctx context.Context, cmd *cobra.Command, c *config.C
 	}
 	defer closeCatalog()
 	p := &t.printer
-	p.Out, p.JSON = bufio.NewWriter(cmd.OutOrStdout()), *t.output == "json"
+	p.Out, p.JSON = bufio.NewWriterSize(cmd.OutOrStdout(), outputBuffer), *t.output == "json"
 	p.Warn = func(text string) { writeWarning(cmd.ErrOrStderr(), text) }
 	if p.Values, err = tail.NewDecoder(ctx, catalog, stream.Values); err != nil {
 		return fmt.Errorf("the schema of the values: %w", err)

@@ -145,6 +145,7 @@ func isBlank(text []byte) bool { return len(bytes.TrimLeft(text, whitespace)) ==
 
 // addValues adds each piece as the value of a record without a key.
 func (in *Input) addValues(pieces []piece, partitions int32) error {
+	in.records = slices.Grow(in.records, len(pieces))
 	for _, p := range pieces {
 		r := embedded.Record{Partition: in.nextPartition(partitions), Value: p.text}
 		if err := in.add(p.line, r, given{}); err != nil {

@@ -190,11 +190,11 @@ func (n *nesting) closedBy(c byte) bool {
 	return false
 }
 
-// OneLine returns a copy of a row. If the row is valid and spans lines, the copy has no white space.
+// OneLine returns a valid row that spans lines as a copy without white space, and any other row itself.
 func OneLine(row []byte) []byte {
 	var compact bytes.Buffer
 	if bytes.IndexByte(row, '\n') >= 0 && json.Compact(&compact, row) == nil {
 		return compact.Bytes()
 	}
-	return bytes.Clone(row)
+	return row
 }

@@ -16,7 +16,7 @@ func (j *jsonRows) next() (Row, error) {
 	text, err := j.Next()
 	// Among JSON Lines, a line that begins with [ is a damaged row.
 	j.KeepsArrays = !j.inArray
-	return Row{Line: j.Line, Value: OneLine(text), Deletes: j.Deletes}, err
+	return Row{Line: j.Line, Value: bytes.Clone(OneLine(text)), Deletes: j.Deletes}, err
 }
 
 // csvRows returns the rows of a CSV file as objects of strings, with null for an empty cell.
