@@ -111,3 +111,23 @@ func withCachedPatterns(c *Call) Special {
 		return v, err == nil && len(v.Text()) <= MaxResult
 	}
 }
+
+// extractByConstants is withCachedPatterns for regexExtract. If the pattern and the group are
+// constants, it looks them up only once. That takes as long as a short search.
+func extractByConstants(c *Call) Special {
+	if slices.ContainsFunc(c.constants[1:], Arg.IsNull) {
+		return withCachedPatterns(c)
+	}
+	pattern, err := regex.NewCache(CompileRegexp).Get(c.constants[1].Text())
+	if err != nil {
+		return nil
+	}
+	group, _ := groupOf(c.constants) // Bind has checked it
+	return func(args []row.Value) (row.Value, bool) {
+		text := args[0].Text()
+		if args[0].Kind() != row.IsString || len(text) > MaxResult {
+			return row.Value{}, false
+		}
+		return submatch(text, pattern.Find(text), group), true
+	}
+}

@@ -54,6 +54,22 @@ func TestRememberedPeriodsEndWithTheirText(t *testing.T) {
 	}
 }
 
+// checkWithConstants compares a result with that of a call in which all but the text are literals.
+func checkWithConstants(t *testing.T, name string, values []row.Value, want row.Value, wantOK bool) {
+	t.Helper()
+	operands := make([]Operand, len(values))
+	for i := 1; i < len(values); i++ {
+		operands[i].Constant = values[i]
+	}
+	call, err := Find(name).Bind(operands)
+	if err != nil {
+		return
+	}
+	if got, ok := call.Specialize()(values); ok != wantOK || ok && got != want {
+		t.Fatalf("%s%v gives %v, %v with literals; want %v, %v", name, values, got, ok, want, wantOK)
+	}
+}
+
 // The cheaper form must take exactly the calls that have a result, and arguments that are not null.
 func TestCachedPatternsAgreeWithApply(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
@@ -95,6 +111,7 @@ func TestCachedPatternsAgreeWithApply(t *testing.T) {
 			if ok != (err == nil && !slices.ContainsFunc(values, row.Value.IsNull)) || ok && got != want {
 				t.Fatalf("%s%v gives %v, %v; want %v, %v", name, values, got, ok, want, err)
 			}
+			checkWithConstants(t, name, values, got, ok)
 		}
 	}
 }

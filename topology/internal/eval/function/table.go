@@ -69,7 +69,7 @@ func texts() Group {
 		"each backslash. A `group` is a number or a name. The default is group 1, " +
 		"or the whole match if there are no groups.", []Function{{
 		Name: "regexExtract", params: extracting, Result: String, apply: regexExtract,
-		specialize: withCachedPatterns, check: withConstants(checkGroup),
+		specialize: extractByConstants, check: withConstants(checkGroup),
 		Doc: "A group of the first match, or null", Example: `regexExtract("ann@example.com", "@(.+)")`,
 		Gives: `"example.com"`,
 	}, {

@@ -11,7 +11,8 @@ import (
 // much faster than any search with the pattern. The zero value stands for a pattern without one.
 type literal struct {
 	text []byte
-	// lead is the most bytes that a match has before text. From maxLead on, it means any number.
+	// lead is the most bytes that a match has before text, as maxSize counts them. From maxLead on, it
+	// means any number.
 	lead int
 }
 
@@ -38,11 +39,14 @@ func literalOf(tree *syntax.Regexp) (l literal) {
 	return l
 }
 
-// maxSize returns a bound of the bytes that re matches, or at least maxLead.
+// maxSize returns a bound of the bytes that re matches, or at least maxLead. An assertion counts as one
+// byte, because it may read the character before it.
 func maxSize(re *syntax.Regexp) (size int) {
 	switch re.Op {
 	case syntax.OpStar, syntax.OpPlus, syntax.OpRepeat:
 		return maxLead
+	case syntax.OpBeginText, syntax.OpBeginLine, syntax.OpWordBoundary, syntax.OpNoWordBoundary:
+		return 1
 	case syntax.OpLiteral:
 		return utf8.UTFMax * len(re.Rune)
 	case syntax.OpAnyChar, syntax.OpAnyCharNotNL, syntax.OpCharClass:
@@ -60,7 +64,7 @@ func maxSize(re *syntax.Regexp) (size int) {
 
 // earliestStart returns a position, from at on, before which no match starts. It reports false if
 // the rest of text lacks the literal, and so has no match. A result other than at is at least one
-// character before the match, so ^ and \b keep their meaning if the text is cut there.
+// character before any ^ or \b of a match, so those keep their meaning if the text is cut there.
 func (l literal) earliestStart(text []byte, at int) (int, bool) {
 	if l.text == nil {
 		return at, true
@@ -70,7 +74,7 @@ func (l literal) earliestStart(text []byte, at int) (int, bool) {
 		return at, distance >= 0
 	}
 
-	start := at + max(distance-l.lead-1, 0)
+	start := at + max(distance-l.lead, 0)
 	for start > at && !utf8.RuneStart(text[start]) {
 		start--
 	}

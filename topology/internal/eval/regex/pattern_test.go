@@ -149,7 +149,7 @@ func FuzzSearch(f *testing.F) {
 func TestSearchSkipsToTheLiteral(t *testing.T) {
 	text := []byte("https://example.com/item?query=1&id=7")
 	at, possible := New(regexp.MustCompile(`(&|^)id=([^&]*)`)).literal.earliestStart(text, 0)
-	if want := "ry=1&id=7"; !possible || string(text[at:]) != want {
+	if want := "y=1&id=7"; !possible || string(text[at:]) != want {
 		t.Errorf("%q is searched, want %q", text[at:], want)
 	}
 	if _, possible := New(regexp.MustCompile(`(\w+@)\w+`)).literal.earliestStart(text, 0); possible {

@@ -59,10 +59,18 @@ func (a *automaton) find(text []byte, at int) (match []int, ok bool) {
 	trail, marksBeforeEnd := a.shared.trail[:0], 0
 	for from := a.startAt(text, at); from != finished; {
 		s, size := step{}, 1
-		if at < len(text) {
-			s = a.steps[from+row(a.alphabet.ofByte[text[at]])]
+		// Most steps are computed already, and leave no mark.
+		for steps, classes := a.steps, &a.alphabet.ofByte; at < len(text); at++ {
+			s = steps[from+row(classes[text[at]])]
+			if s.to <= unknown || s.threads != 0 || s.match != 0 {
+				break
+			}
+			if s.to == from {
+				at += a.repeats(s, text[at+1:])
+			}
+			from = s.to
 		}
-		if s.to == unknown {
+		if s.to == unknown || at == len(text) {
 			s, size = a.stepAt(from, text[at:])
 		}
 		if s.to == unknown || len(trail) == maxTrail {
