@@ -51,7 +51,7 @@ type enricher struct {
 
 	// input has the row that ctx.Frame reads, and candidate is the record in onFrame.
 	input, candidate record.Record
-	// keyed is the record of the latest call of Key, unless Emit was called since. It is nil over a table.
+	// keyed is the record of a stream that Key has loaded. It is nil once another one is loaded.
 	keyed *record.Record
 	// values has the fields of one result, and results has the encoded results of one record.
 	values   []row.Value
@@ -85,24 +85,30 @@ func (e *enricher) topic(source int32) string {
 }
 
 // load makes r, or the new row if r is a change of a table, the input of the expressions. It
-// reports false if there is no value. A record of a stream with a known answer is scanned only once:
-// Key reuses the scan that has validated it, and so does the call of Emit that follows.
+// reports false if there is no value.
 func (e *enricher) load(r *record.Record) (present bool, err error) {
-	e.input = *r
+	e.input, e.keyed = *r, nil
 	if e.overTable {
-		err = stage.OpenChange(&e.input)
-		e.ctx.Frame.Load(&e.input)
-	} else if r != e.keyed {
-		e.ctx.Frame.Load(r)
+		r, err = &e.input, stage.OpenChange(&e.input)
 	}
-	e.keyed = nil
+
+	e.ctx.Frame.Load(r) // a record of a stream keeps the scan that has validated it
 	return e.input.Value != nil, err
+}
+
+// reload is load for Emit. A record of a stream with a known answer comes straight from Key, and needs
+// no further scan.
+func (e *enricher) reload(r *record.Record) (present bool, err error) {
+	if r != e.keyed {
+		return e.load(r)
+	}
+	e.input = *r
+	return r.Value != nil, nil
 }
 
 // Key implements call.Enricher. If the key fails for a row of a table, Key applies on_error itself
 // and turns the change into a deletion, so that the result of the old row does not stay.
 func (e *enricher) Key(r *record.Record) ([]byte, error) {
-	e.keyed = nil // r may be the memory of an earlier record
 	key, cause := e.keyOf(r)
 	if !e.overTable {
 		e.keyed = r
@@ -200,7 +206,7 @@ func (e *enricher) Emit(
 func (e *enricher) compute(b *record.Batch, r *record.Record, answer []byte) (err error) {
 	defer step.Recover(&err)
 
-	if present, err := e.load(r); !present {
+	if present, err := e.reload(r); !present {
 		return err
 	}
 	if answer[0] == hasError {

@@ -185,18 +185,19 @@ func TestKeysAreBatchedAndCached(t *testing.T) {
 	})
 }
 
-// Each record has a batch of its own, and so the memory of the previous one. The filter has validated it.
+// The first two records wait for their answers together. The others find theirs in the cache, or fail.
 func TestAScanServesOnlyItsOwnRecord(t *testing.T) {
-	pipeline := strings.NewReplacer(
-		"json", "json, on_error: drop", "id: c", "id: c % at", "{l: {from: in,", "{f: {from: in, filter: c > 0}, l: {from: f,",
-	).Replace(plain(byID + ", cache: {ttl: 1h}"))
+	pipeline := strings.NewReplacer("json", "json, on_error: drop", "id: c", "id: c % at").
+		Replace(plain(byID + ", cache: {ttl: 1h}"))
 	job := new(database).start(t, pipeline, offline.Options{})
-	for _, r := range [][2]int{{9, 1}, {80, 1}, {0, 1}, {700, 1}, {6, 4}, {50, 4}} {
+	for i, r := range [][2]int{{9, 1}, {80, 4}, {0, 1}, {700, 1}, {6, 4}, {50, 4}} {
 		send(t, job, r[0], r[1])
-		must(t, job.Commit(t.Context()))
+		if i%2 == 1 {
+			must(t, job.Commit(t.Context()))
+		}
 	}
 
-	want := `{"at":9,"id":1,"n":0} {"at":80,"id":1,"n":0} {"at":700,"id":1,"n":0} {"at":6,"id":4,"n":0} ` +
+	want := `{"at":9,"id":1,"n":0} {"at":80,"id":4,"n":0} {"at":700,"id":1,"n":0} {"at":6,"id":4,"n":0} ` +
 		`{"at":50,"id":4,"n":0}`
 	if got := strings.Join(values(job, "out"), " "); got != want {
 		t.Errorf("got %s, want %s", got, want)
