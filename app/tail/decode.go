@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 	"unicode/utf8"
 
@@ -221,6 +222,10 @@ func (d *Decoder) plain(data []byte) Datum {
 
 // compact returns valid JSON without the space between its tokens. That is text itself if it has none.
 func compact(text []byte) []byte {
+	if !mayHaveSpace(text) {
+		return text
+	}
+
 	var out []byte
 	copied := 0
 	for i := 0; i < len(text); i++ {
@@ -236,3 +241,26 @@ func compact(text []byte) []byte {
 	}
 	return append(out, text[copied:]...)
 }
+
+// mayHaveSpace reports false only if valid JSON has no space between its tokens. Such space is at an end
+// of the text, or next to a bracket, a comma or a colon. Most spaces in strings are not, so this test
+// need not find the strings.
+func mayHaveSpace(text []byte) bool {
+	if bytes.IndexByte(text, '\n') >= 0 || bytes.IndexByte(text, '\r') >= 0 || bytes.IndexByte(text, '\t') >= 0 {
+		return true
+	}
+
+	for at := 0; ; at++ {
+		distance := bytes.IndexByte(text[at:], ' ')
+		if distance < 0 {
+			return false
+		}
+		at += distance
+		if at == 0 || at == len(text)-1 || isOneOf(text[at+1], "}],:") ||
+			isOneOf(text[at-1], "{[,:") && isOneOf(text[at+1], ` "{[-0123456789tfn`) {
+			return true
+		}
+	}
+}
+
+func isOneOf(c byte, set string) bool { return strings.IndexByte(set, c) >= 0 }

@@ -15,6 +15,12 @@ func FuzzJSONIsPrintedAsTheStandardLibraryCompactsIt(f *testing.F) {
 	} {
 		f.Add([]byte(text))
 	}
+	tokens := strings.Fields(`{ "a" : [ 0 , -1 , 9 , true , false , null , "b" , [ ] , { } ] , "c" : { "d" : 2 } }`)
+	for i := range len(tokens) + 1 {
+		for _, space := range []string{" ", "  ", "\t", "\r", "\n"} {
+			f.Add([]byte(strings.Join(tokens[:i], "") + space + strings.Join(tokens[i:], "")))
+		}
+	}
 
 	d := &Decoder{format: "json"}
 	f.Fuzz(func(t *testing.T, data []byte) {
