@@ -83,8 +83,8 @@ func (p *planner) encode(name string, k *dag.SinkNode, in dag.SinkInput, s *stre
 	}
 	if k.Encoding.HasSchema() {
 		s = p.append(s, schemaStep(name+stepname.Encode, k, &in))
-	} else if check := p.valueCheck(k.Topic); check != nil {
-		s = p.append(s, checkedStep(name+stepname.Encode, in.Shape, in.Format, check))
+	} else if checker := p.valueChecker(k.Topic); checker != nil {
+		s = p.append(s, checkedStep(name+stepname.Encode, in.Shape, in.Format, checker))
 	} else if in.Encode {
 		s = p.append(s, encodeStep(name+stepname.Encode, in.Shape, in.Format))
 	}

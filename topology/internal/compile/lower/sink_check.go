@@ -13,8 +13,8 @@ import (
 // A record that a destination cannot take blocks its partition of the topic. If the destination can
 // tell that from the value alone, each sink of that topic asks it first, and applies on_error.
 
-// valueCheck returns the destination that reads a topic if that checks values, or else nil.
-func (p *planner) valueCheck(topic string) kind.ValueChecker {
+// valueChecker returns the destination that reads a topic and checks its values, or nil.
+func (p *planner) valueChecker(topic string) kind.ValueChecker {
 	for _, reader := range p.graph.ReadingBack() {
 		checker, checks := reader.Destination.(kind.ValueChecker)
 		if checks && reader.Topic == topic && checker.ValueCheck() != nil {
