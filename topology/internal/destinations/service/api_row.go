@@ -46,7 +46,7 @@ func (t *target) equals(other *target) bool {
 // rowReader reads the values of records for an API. It belongs to one goroutine.
 type rowReader struct {
 	*API
-	// splitter.columns has the column for each placeholder of the API's URL.
+	// The columns of the splitter are those for the placeholders of the API's URL, in their order.
 	splitter
 	// accepted has the latest values that have given a valid URL, or is nil.
 	accepted []string

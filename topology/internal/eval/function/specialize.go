@@ -113,7 +113,7 @@ func withCachedPatterns(c *Call) Special {
 }
 
 // extractByConstants is withCachedPatterns for regexExtract. If the pattern and the group are
-// constants, it looks them up only once. That takes as long as a short search.
+// constants, it looks them up only once, because a lookup takes as long as a short search.
 func extractByConstants(c *Call) Special {
 	if slices.ContainsFunc(c.constants[1:], Arg.IsNull) {
 		return withCachedPatterns(c)

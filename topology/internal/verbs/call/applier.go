@@ -58,8 +58,8 @@ type answer struct {
 	// result is JSON, or nil for null.
 	result []byte
 	err    error
-	// isNew is true if a scan has shown that the record is valid JSON without the member for the result.
-	isNew bool
+	// lacksTarget is true if a scan has shown that the record is valid JSON without the member for the result.
+	lacksTarget bool
 }
 
 var (
@@ -93,7 +93,7 @@ func (o *applier) take(_ *record.Batch, r *record.Record) (keep bool, err error)
 	}
 
 	arguments, cause := o.evaluate(current)
-	a := answer{err: cause, isNew: current.Value != nil && o.lacksTarget()}
+	a := answer{err: cause, lacksTarget: current.Value != nil && o.lacksTarget()}
 	if arguments != nil && o.builtin != nil {
 		a.result = o.builtin.result(o.watermark)
 		o.resultBytes += len(a.result)
@@ -151,8 +151,8 @@ func (o *applier) evaluate(r *record.Record) ([]byte, error) {
 	return nil, errNoObject
 }
 
-// lacksTarget returns answer.isNew for the record that evaluate has loaded. The arguments usually
-// have needed the scan already, so that release can do without another one.
+// lacksTarget reports whether the record that evaluate has loaded is valid JSON without the member for
+// the result. The arguments usually have needed the scan already, and release then needs no other.
 func (o *applier) lacksTarget() bool {
 	if o.target < 0 {
 		return false
@@ -183,7 +183,7 @@ func (o *applier) apply(e *entry, outcome *service.Outcome) error {
 	}
 
 	waiting := &o.answers[e.first.record.Offset-o.released]
-	a := answer{isNew: waiting.isNew}
+	a := answer{lacksTarget: waiting.lacksTarget}
 	switch {
 	case len(outcome.Rejections) > 0:
 		a.err = rejection(outcome.Rejections[0])
@@ -289,7 +289,7 @@ func (o *applier) withResult(b *record.Batch, value []byte, a answer) (_ []byte,
 		}
 	}
 
-	if a.isNew {
+	if a.lacksTarget {
 		o.buf, err = o.writer.AppendNew(o.buf[:0], value, []row.Value{v})
 	} else {
 		o.buf, err = o.writer.Append(o.buf[:0], value, []row.Value{v})
