@@ -9,7 +9,6 @@ import (
 	"io"
 	"os"
 	"strings"
-	"unicode/utf8"
 
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
@@ -26,19 +25,7 @@ func Read(name string, limit int64) ([]byte, error) {
 		return nil, err
 	}
 	defer f.Close()
-
-	// With the size of a regular file, its content is not copied again. A pipe has the size 0.
-	var size int64
-	if info, err := f.Stat(); err == nil {
-		size = min(info.Size(), limit+1)
-	}
-	data := make([]byte, size)
-	n, err := io.ReadFull(f, data)
-	if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
-		return nil, err
-	}
-	rest, err := io.ReadAll(io.LimitReader(f, limit+1-int64(n)))
-	return append(data[:n], rest...), err
+	return io.ReadAll(io.LimitReader(f, limit+1))
 }
 
 // Decode returns the result of ToUTF8 with LF line ends. A lone CR is a line end only in a file
@@ -60,11 +47,7 @@ func Decode(data []byte) ([]byte, error) {
 
 // ToUTF8 removes a byte order mark, and converts the text if that is the mark of UTF-16, in which a
 // damaged character becomes U+FFFD. All other bytes stay as they are, even if they are not valid UTF-8.
-// The result may share the memory of data.
 func ToUTF8(data []byte) ([]byte, error) {
-	if len(data) > 0 && data[0] < utf8.RuneSelf { // no mark starts with ASCII
-		return data, checkStart(data)
-	}
 	text, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), data)
 	return text, cmp.Or(err, checkStart(text))
 }
