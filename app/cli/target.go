@@ -157,7 +157,7 @@ func configuredTarget(job string, h config.HTTP) (t *target, err error) {
 // *upgrade.RefusedError if the release of the instance is too old for that.
 func (t *target) status(ctx context.Context, client *http.Client) (jobstatus.Status, error) {
 	s, err := t.identify(ctx, client)
-	if err == nil && s.RepairVersion < jobstatus.RepairVersion {
+	if err == nil && s.RepairVersion < jobstatus.MinRepairVersion {
 		err = &upgrade.RefusedError{Reason: peer.TooOld(s.Instance) + "; until then, use the weir that runs the job"}
 	}
 	return s, err

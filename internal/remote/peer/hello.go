@@ -21,8 +21,9 @@ const (
 	// minLevel is that of the oldest release from which a cluster can roll, which TooOld names. The
 	// handshake refuses a lower one, so no other code asks for the additions up to it.
 	minLevel = 12
-	// level is the highest level of this binary.
-	level = minLevel
+	// level is the highest level of this binary. Each release has a higher one than the release before
+	// it, even without an addition, so that a later minLevel can tell them apart.
+	level = 13
 )
 
 // TooOld explains how to upgrade a job in which the instance runs a release below minLevel.

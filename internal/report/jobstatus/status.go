@@ -11,9 +11,9 @@ import (
 // SchemaVersion is the version of the Status document. It goes up when a reader of the old one would be misled.
 const SchemaVersion = 1
 
-// RepairVersion is the Status.RepairVersion of this binary. The oldest release from which a cluster
-// can roll reports the same, and each release before it less.
-const RepairVersion = 5
+// RepairVersion is the Status.RepairVersion of this binary, and each release reports a higher one than
+// the release before it. MinRepairVersion is that of the oldest release from which a cluster can roll.
+const RepairVersion, MinRepairVersion = 6, 5
 
 // State is the lifecycle state of a job.
 type State string
