@@ -74,14 +74,15 @@ LOW_PRIORITY := '-toolexec=nice env GOGC=400'
 test: LOW_PRIORITY :=
 GO_TEST = $(if $(TEST_TMPDIR),TMPDIR='$(TEST_TMPDIR)') $(GO) test $(LOW_PRIORITY) -p $(PACKAGES_AT_ONCE) -parallel $(AT_ONCE) -timeout 10m
 # make ignores the exit status of $(shell), so a failed command adds a package that cannot be found.
-quick_packages = $(shell GO='$(GO)' tests/tools/quick-packages.sh $(1) || echo ./listing-failed)
+quick_packages = $(call longest_first,$(shell GO='$(GO)' tests/tools/quick-packages.sh $(1) || echo ./listing-failed))
+longest_first = $(filter $(1),$(LONGEST)) $(filter-out $(LONGEST),$(1))
 .PHONY: test test-rest test-all
 # Most tests have a heap of a few megabytes, which the default would collect all the time.
 test test-rest test-released test-all race: export GOGC ?= 400
-test: ## a quick form of every suite that needs no server, and of the tests of public and changed packages
+test: ## a quick form of most suites that need no server, and of the tests of public and changed packages
 	@echo 'Compiling and running the tests. The slowest packages come first, so the first result can take minutes.'
-	@$(GO_TEST) -short $(filter-out ./internal/%,$(LONGEST)) $(call quick_packages,selected)
-	@echo 'Left out: unchanged internal packages, slow tests, most seeds and real servers. .ci/run and make release-check have them.'
+	@$(GO_TEST) -short $(call quick_packages,selected)
+	@echo 'Left out: unchanged internal packages, the longest suites, slow tests, most seeds and real servers. .ci/run and make release-check have them.'
 
 test-rest: ## the quick tests of the packages that "make test" leaves out
 	@$(GO_TEST) -short $(call quick_packages,omitted)
