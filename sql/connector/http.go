@@ -190,6 +190,9 @@ func (t *Table) apiLookup(def *syntax.CreateTable, a *apiOptions) {
 	a.refuseTrue(a.prefix+"continue-on-error", "remove it, because an outage would count as a missing row; "+
 		"list the statuses that mean no row in '"+a.prefix+"ignored-response-codes'")
 	a.refuse(a.prefix+"proxy.", "a proxy for an API", "let 'url' name the API itself, or a reverse proxy")
+	for _, ofSink := range []string{"insert-method", "http.sink.", "sink."} {
+		a.refuse(ofSink, "an option of a sink in a table for lookups", "write 'connector' = '"+HTTPSink+"' for INSERT")
+	}
 	a.ignore(apiLookupTuning)
 	t.Destination.Lookup = slices.Concat(a.settings, lookupOptions(a.options))
 	t.upsertByKey(def)
