@@ -240,7 +240,7 @@ func (c *rebuildCommand) follow(ctx context.Context, r *upgrade.Rebuild) error {
 		return err
 	}
 
-	prompt := rollPrompt("new")
+	prompt := rollPrompt
 	if r.LostState {
 		prompt = startPrompt
 	} else if r.Unchanged {

@@ -146,7 +146,7 @@ func (c *rollbackCommand) carryOut(ctx context.Context, r *upgrade.Rollback) err
 		render.StartOldBinary(c.text, commandLine(sameJob(c.cmd, c.file)))
 		return nil
 	}
-	prompt := rollPrompt("old")
+	prompt := rollBackPrompt
 	if r.Unchanged() {
 		prompt = noRollPrompt
 	}

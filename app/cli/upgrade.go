@@ -85,7 +85,7 @@ func (c *upgradeCommand) carryOut(ctx context.Context, u *upgrade.Upgrade) error
 	// If all instances have the release already, there is no savepoint and no roll to ask for.
 	if !u.Unchanged {
 		fmt.Fprintf(c.text, "Savepoint %s is recorded.\n", u.Savepoint.Name)
-		prompt = rollPrompt("new")
+		prompt = rollPrompt
 	}
 	// The name of the former pipeline file is unknown, so the command has a placeholder.
 	oldFile := "OLD" + cmp.Or(filepath.Ext(c.file), ".yaml")

@@ -165,11 +165,13 @@ func (r *rollCommand) findInstances() error {
 	return nil
 }
 
-// rollPrompt asks the user to roll the old or the new release out.
-func rollPrompt(release string) string {
-	return "Start the roll now, unless it has begun: restart the instances with the " + release +
-		" release, one at a time.\n"
-}
+// The prompts for a roll. The way back names the file, because an upgrade step may have added an option
+// that the old binary refuses.
+const (
+	startTheRoll   = "Start the roll now, unless it has begun: restart the instances with "
+	rollPrompt     = startTheRoll + "the new release, one at a time.\n"
+	rollBackPrompt = startTheRoll + "the old release and the file that it ran, one at a time.\n"
+)
 
 const noRollPrompt = "The job has this pipeline already, and needs no restart.\n"
 

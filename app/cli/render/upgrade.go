@@ -100,7 +100,8 @@ func chosenSavepoint(w io.Writer, r *upgrade.Rollback) {
 // StartOldBinary prints the last step of a rollback that is requested for a stopped job.
 func StartOldBinary(w io.Writer, job string) {
 	fmt.Fprintf(w, "No instance answers. Start every instance with the old binary, which needs no flags:\n"+
-		"  weir run %s\nRun this command again to follow the corrections.\n", job)
+		"  weir run %s\nIf you have edited the file for the upgrade, undo that first.\n"+
+		"Run this command again to follow the corrections.\n", job)
 }
 
 // repeatedInputRows lists the offsets of each partition that a rollback reads again. If the
