@@ -11,9 +11,13 @@ import (
 // SchemaVersion is the version of the Status document. It goes up when a reader of the old one would be misled.
 const SchemaVersion = 1
 
-// RepairVersion is the Status.RepairVersion of this binary, and each release reports a higher one than
-// the release before it. MinRepairVersion is that of the oldest release from which a cluster can roll.
-const RepairVersion, MinRepairVersion = 6, 5
+const (
+	// RepairVersion is the Status.RepairVersion of this binary. Each release reports a higher one than
+	// the release before it.
+	RepairVersion = 6
+	// MinRepairVersion is that of the oldest release from which a cluster can roll.
+	MinRepairVersion = 5
+)
 
 // State is the lifecycle state of a job.
 type State string
