@@ -12,7 +12,7 @@ import (
 // without the row would say that there is none. So the reads that could show the row fail, until the
 // key has a later record.
 
-// maxUndecoded is the most keys that Undecoded lists. They take about 17 MB.
+// maxUndecoded is the most keys that Undecoded lists. They take about 17 MB, and their published copy as much.
 const maxUndecoded = 400_000
 
 // keyHash stands for a key of any length. It has 128 bits, so that no two keys share one.
