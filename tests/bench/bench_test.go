@@ -174,12 +174,11 @@ func (r *rig) profile(name string, pid int) {
 	if dir == "" {
 		return
 	}
-	cmd := exec.Command("perf", "record", "-F", "499", "-g", "-o", filepath.Join(dir, name+".data"),
-		"-p", strconv.Itoa(pid))
-	if err := cmd.Start(); err != nil {
+	complete, err := proc.Profile(r.t.Context(), pid, filepath.Join(dir, name+".data"))
+	if err != nil {
 		r.t.Fatal(err)
 	}
-	r.t.Cleanup(func() { _ = cmd.Wait() }) // it ends with the process that it watches
+	r.t.Cleanup(func() { <-complete })
 }
 
 // point is a reading of a running job.

@@ -52,7 +52,7 @@ func TestQuietInstances(t *testing.T) {
 	r.buildWeir()
 	for _, shape := range []quietShape{{1, 1, 2}, {1, 1, 64}, {10, 1, 2}, {10, 3, 2}} {
 		j := r.startQuiet(shape, "WEIR__CHECKPOINT__STORE=file://"+t.TempDir())
-		name := fmt.Sprintf("quiet-%dx%dx%d", shape.queries, shape.instances, shape.parallelism)
+		name := shape.String()
 		j.feed(0, 5*time.Second)
 		r.line(name+"-idle-millicores", j.millicores(0), 20)
 		j.feed(50, 5*time.Second)
@@ -174,6 +174,10 @@ func (c *requestCounter) take() map[string]float64 {
 
 type quietShape struct{ queries, instances, parallelism int }
 
+func (s quietShape) String() string {
+	return fmt.Sprintf("quiet-%dx%dx%d", s.queries, s.instances, s.parallelism)
+}
+
 // quietJob runs the first of quietQueries, with a checkpoint every second.
 type quietJob struct {
 	*rig
@@ -208,6 +212,7 @@ func (r *rig) startQuiet(shape quietShape, env ...string) *quietJob {
 		if err := cmd.Start(); err != nil {
 			r.t.Fatal(err)
 		}
+		r.profile(fmt.Sprintf("%s-%d", shape, i), cmd.Process.Pid)
 		j.processes = append(j.processes, cmd)
 	}
 	j.status()

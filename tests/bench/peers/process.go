@@ -38,7 +38,7 @@ func (b *bench) start(ctx context.Context, c cell, j job) (*process, error) {
 	if err := p.cmd.Start(); err != nil {
 		return nil, err
 	}
-	b.profile(c, p.cmd.Process.Pid)
+	b.profile(ctx, c, p.cmd.Process.Pid)
 	return p, nil
 }
 
@@ -98,18 +98,14 @@ func (p *process) end(fault error) error {
 }
 
 // profile starts perf, which samples Weir until Weir exits.
-func (b *bench) profile(c cell, pid int) {
+func (b *bench) profile(ctx context.Context, c cell, pid int) {
 	if b.perf == "" || c.program != runsWeir {
 		return
 	}
 	file := filepath.Join(b.perf, fmt.Sprintf("w%s-%s.data", c.id, c.interval))
-	cmd := exec.Command("taskset", "-c", proc.BrokerCore, "perf", "record", "-F", "499", "-g", "-o", file,
-		"-p", fmt.Sprint(pid))
-	if err := cmd.Start(); err != nil {
+	if _, err := proc.Profile(ctx, pid, file); err != nil {
 		fmt.Fprintln(os.Stderr, "peers: no profile:", err)
-		return
 	}
-	go func() { _ = cmd.Wait() }() // it ends with the process that it watches
 }
 
 // freePort returns an unused TCP port on loopback.

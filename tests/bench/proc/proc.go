@@ -1,4 +1,5 @@
-// Package proc reads the CPU time and the memory of processes on Linux, and pins processes to cores.
+// Package proc reads the CPU time and the memory of processes on Linux. It also pins processes
+// to cores, and profiles them.
 package proc
 
 import (
