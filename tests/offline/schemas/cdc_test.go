@@ -112,6 +112,12 @@ var timeColumns = []struct {
 	{"long", "Timestamp", int64(9223372036825200), "infinity"},
 	{"long", "Timestamp", int64(-9223372036832400), "-infinity"},
 	{"int", "Date", -2147472692, "infinity"},
+	// These are from Debezium 3.8.
+	{"int", "Date", 2146033979, "infinity"},
+	{"long", "MicroTimestamp", int64(9223372036854775807), "infinity"},
+	{"long", "MicroTimestamp", int64(-9223372036854775808), "-infinity"},
+	{"long", "Timestamp", int64(9223372036825200000), "infinity"},
+	{"long", "Timestamp", int64(-9223372036832400000), "-infinity"},
 	{"int", "Date", -622191234, "infinity"},
 	{"int", "Date", -2147472691, "-infinity"},
 	{"int", "Date", -625821272, "-infinity"},
@@ -173,6 +179,15 @@ func TestADerivedSchemaTakesInfiniteAndZonedTimes(t *testing.T) {
 			"sinks: {out: {from: in, topic: out}}", offline.Options{}).
 			run(values(out)...).want("out", `{"at":"`+c.want+`"}`)
 	}
+}
+
+func TestTheGreatestTimestampOfPlainAvroIsFinite(t *testing.T) {
+	r := newRig(t)
+	in := r.avro("in-value", `{"type":"record","name":"Row","fields":[
+		{"name":"at","type":{"type":"long","logicalType":"timestamp-micros"}}]}`)
+	r.start("sources: {in: {topic: in, format: avro}}\nsinks: {out: {from: in, topic: out}}", offline.Options{}).
+		run(values(in(fields{"at": int64(9223372036854775807)}))...).
+		want("out", `{"at":"+294247-01-10T04:00:54.775807Z"}`)
 }
 
 func TestAZonedTimestampNeedsItsOwnFormOnlyInJSON(t *testing.T) {

@@ -4,7 +4,7 @@
 #   debezium.sh fetch             put the jars into the cache (Maven)
 #   debezium.sh connect FILE...   run Kafka Connect with the properties of a worker and its connectors,
 #                                 until standard input ends; the log goes to standard error
-#   debezium.sh record FILE       run recorder/Recorder.java, which has a newer Debezium and its embedded engine
+#   debezium.sh record FILE       run recorder/Recorder.java, which has Debezium's embedded engine
 #
 # Environment: WEIR_CACHE is the directory of downloads (default: .cache in the project).
 # With WEIR_JDBC_SINK=1, Kafka Connect also has the JDBC sink, and the JVM is set up for a benchmark.

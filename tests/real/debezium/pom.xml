@@ -6,16 +6,19 @@
   <artifactId>test-debezium</artifactId>
   <version>1</version>
   <packaging>pom</packaging>
+  <properties>
+    <debezium>3.8.0.Final</debezium>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>connect-runtime</artifactId>
-      <version>3.9.1</version>
+      <version>4.4.0</version>
     </dependency>
     <dependency>
       <groupId>io.debezium</groupId>
       <artifactId>debezium-connector-postgres</artifactId>
-      <version>3.1.2.Final</version>
+      <version>${debezium}</version>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
@@ -30,14 +33,17 @@
     </dependency>
   </dependencies>
   <profiles>
-    <!-- Only the benchmark of upserts needs the JDBC sink. -->
+    <!-- Only the benchmark of upserts needs the JDBC sink. It must have the same release as the other connector. -->
     <profile>
       <id>jdbc</id>
+      <properties>
+        <debezium>3.5.0.Final</debezium>
+      </properties>
       <dependencies>
         <dependency>
           <groupId>io.debezium</groupId>
           <artifactId>debezium-connector-jdbc</artifactId>
-          <version>3.1.2.Final</version>
+          <version>${debezium}</version>
         </dependency>
       </dependencies>
     </profile>

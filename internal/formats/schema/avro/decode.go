@@ -222,6 +222,9 @@ func (d *decoder) annotated(dst []byte, s *step) []byte {
 		if d.key {
 			return logical.AppendTimestamp(dst, d.whole(s.writer), s.scale)
 		}
+		if s.connect {
+			return logical.AppendConnectTimestamp(dst, d.whole(s.writer), s.scale)
+		}
 		return logical.AppendTimestampOrInfinity(dst, d.whole(s.writer), s.scale)
 	case logicalLocalTimestamp:
 		return logical.AppendLocalTimestamp(dst, d.whole(s.writer), s.scale)

@@ -38,7 +38,7 @@ func (f *fingerprint) add(n *node) {
 	}
 	f.seen[n] = len(f.seen)
 	f.lossy = f.lossy || n.zoned || n.isChoice()
-	fmt.Fprintf(f.hash, "%d %v %q %d %q(", n.kind, n.annotation, n.name, n.width, n.symbols)
+	fmt.Fprintf(f.hash, "%d {%d %d %d} %q %d %q(", n.kind, n.logical, n.precision, n.scale, n.name, n.width, n.symbols)
 	for _, field := range n.fields {
 		fmt.Fprintf(f.hash, "%q", field.name)
 		f.add(field.typ)

@@ -153,7 +153,7 @@ func (c *converter) appendTime(dst, value []byte) ([]byte, error) {
 	if c.finite {
 		return logical.AppendTimestamp(dst, count, c.scale), err
 	}
-	return logical.AppendTimestampOrInfinity(dst, count, c.scale), err
+	return logical.AppendConnectTimestamp(dst, count, c.scale), err
 }
 
 // timeFields returns a type that has only the fields of c that are or contain times.

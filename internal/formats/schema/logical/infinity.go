@@ -1,6 +1,9 @@
 package logical
 
-import "cmp"
+import (
+	"cmp"
+	"math"
+)
 
 // The texts of PostgreSQL's infinite dates and timestamps. They sort after and before the text of
 // every time in the years 0 to 9999.
@@ -20,6 +23,9 @@ var (
 	// connector's snapshot than in later changes.
 	infiniteDays         = infinities{-2147472692, -2147472691}
 	infiniteSnapshotDays = infinities{-622191234, -625821272}
+	// Debezium 3.8 writes these instead. Its milliseconds have the numbers of infiniteMicros.
+	saturatedMicros = infinities{math.MaxInt64, math.MinInt64}
+	signedDays      = infinities{2146033979, -2147472691}
 
 	infinityJSON = [2]string{`"` + Infinity + `"`, `"` + NegativeInfinity + `"`}
 )
@@ -61,16 +67,30 @@ func (n *infinities) count(value []byte) (count int64, ok bool) {
 // AppendTimestampOrInfinity appends a timestamp as a JSON string, or the word for infinity if count
 // stands for that.
 func AppendTimestampOrInfinity(dst []byte, count int64, scale int) []byte {
-	if text := infiniteTimestamps(scale).json(count); text != "" {
+	text := infiniteTimestamps(scale).json(count)
+	if scale == 3 {
+		text = cmp.Or(text, infiniteMicros.json(count))
+	}
+	if text != "" {
 		return append(dst, text...)
 	}
 	return AppendTimestamp(dst, count, scale)
 }
 
+// AppendConnectTimestamp is AppendTimestampOrInfinity for a type of Kafka Connect or Debezium. Only there do
+// the limits of an int64 stand for infinity. Other producers use them as times, which a copy must keep.
+func AppendConnectTimestamp(dst []byte, count int64, scale int) []byte {
+	if text := saturatedMicros.json(count); scale == 6 && text != "" {
+		return append(dst, text...)
+	}
+	return AppendTimestampOrInfinity(dst, count, scale)
+}
+
 // AppendDateOrInfinity appends a date as a JSON string, or the word for infinity if days stands for
 // that.
 func AppendDateOrInfinity(dst []byte, days int32) []byte {
-	if text := cmp.Or(infiniteDays.json(int64(days)), infiniteSnapshotDays.json(int64(days))); text != "" {
+	count := int64(days)
+	if text := cmp.Or(infiniteDays.json(count), infiniteSnapshotDays.json(count), signedDays.json(count)); text != "" {
 		return append(dst, text...)
 	}
 	return AppendDate(dst, days)
@@ -81,7 +101,8 @@ func AppendDateOrInfinity(dst []byte, days int32) []byte {
 // schema is used. All forms are recognized. The result is "" for any other value.
 func InfiniteDate(value []byte) string {
 	switch string(value) {
-	case `"infinity"`, "-2147472692", "-622191234", `"-5877611-06-21Z"`, `"+292278994-08-16Z"`:
+	case `"infinity"`, "-2147472692", "-622191234", "2146033979",
+		`"-5877611-06-21Z"`, `"+292278994-08-16Z"`, `"+5877611-06-21Z"`:
 		return Infinity
 	case `"-infinity"`, "-2147472691", "-625821272", `"-5877611-06-22Z"`, `"+292269055-12-02Z"`:
 		return NegativeInfinity
@@ -94,10 +115,10 @@ func InfiniteDate(value []byte) string {
 func InfiniteTimestamp(value []byte) string {
 	switch string(value) {
 	case `"infinity"`, "9223372036825200", "9223372036825200000", "9223372036854775807",
-		`"+294247-01-10T04:00:25.2Z"`, `"2262-04-11T23:47:16.854775807Z"`:
+		`"+294247-01-10T04:00:25.2Z"`, `"2262-04-11T23:47:16.854775807Z"`, `"+292278994-08-16T23:00:00Z"`:
 		return Infinity
 	case `"-infinity"`, "-9223372036832400", "-9223372036832400000", "-9223372036854775808",
-		`"-290308-12-21T19:59:27.6Z"`, `"1677-09-21T00:12:43.145224192Z"`:
+		`"-290308-12-21T19:59:27.6Z"`, `"1677-09-21T00:12:43.145224192Z"`, `"-292275055-05-16T23:00:00Z"`:
 		return NegativeInfinity
 	}
 	return ""
