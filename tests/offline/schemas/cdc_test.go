@@ -1,6 +1,8 @@
 package schemas
 
 import (
+	"bytes"
+	"encoding/binary"
 	"fmt"
 	"strings"
 	"testing"
@@ -101,7 +103,7 @@ func TestATableThatLosesDeletesGetsAWarning(t *testing.T) {
 	}
 }
 
-// timeColumns are values as Debezium 3.1 writes them, each with the text that Weir makes of it.
+// timeColumns are values as Debezium writes them, each with the text that Weir makes of it.
 var timeColumns = []struct {
 	kind, name string
 	value      any
@@ -112,12 +114,6 @@ var timeColumns = []struct {
 	{"long", "Timestamp", int64(9223372036825200), "infinity"},
 	{"long", "Timestamp", int64(-9223372036832400), "-infinity"},
 	{"int", "Date", -2147472692, "infinity"},
-	// These are from Debezium 3.8.
-	{"int", "Date", 2146033979, "infinity"},
-	{"long", "MicroTimestamp", int64(9223372036854775807), "infinity"},
-	{"long", "MicroTimestamp", int64(-9223372036854775808), "-infinity"},
-	{"long", "Timestamp", int64(9223372036825200000), "infinity"},
-	{"long", "Timestamp", int64(-9223372036832400000), "-infinity"},
 	{"int", "Date", -622191234, "infinity"},
 	{"int", "Date", -2147472691, "-infinity"},
 	{"int", "Date", -625821272, "-infinity"},
@@ -125,6 +121,12 @@ var timeColumns = []struct {
 	{"string", "ZonedTimestamp", "2026-03-01T11:00:00.500Z", "2026-03-01T11:00:00.500000Z"},
 	{"string", "ZonedTimestamp", "2026-03-01T00:30:00+02:00", "2026-02-28T22:30:00.000000Z"},
 	{"string", "ZonedTimestamp", "2026-03-01T11:00:00.1234567Z", "2026-03-01T11:00:00.123456700Z"},
+	// Debezium 3.8 has other numbers than 3.1.
+	{"int", "Date", 2146033979, "infinity"},
+	{"long", "MicroTimestamp", int64(9223372036854775807), "infinity"},
+	{"long", "MicroTimestamp", int64(-9223372036854775808), "-infinity"},
+	{"long", "Timestamp", int64(9223372036825200000), "infinity"},
+	{"long", "Timestamp", int64(-9223372036832400000), "-infinity"},
 }
 
 func avroRow(name, kind, logicalName string) string {
@@ -175,19 +177,49 @@ func TestADerivedSchemaTakesInfiniteAndZonedTimes(t *testing.T) {
 		if c.kind == "string" && strings.Contains(r.schemaOf(out), "timestamp") {
 			t.Errorf("a zoned timestamp is no longer a string: %s", r.schemaOf(out))
 		}
+		// The number follows five bytes for the schema ID, and one for the branch of its union with null.
+		if n, _ := binary.Varint(out[6:]); c.kind != "string" && (n > 0) != (c.want == "infinity") {
+			t.Errorf("%s %v: %s is written as %d, which another reader sorts at the wrong end", c.name, c.value, c.want, n)
+		}
 		r.start("sources: {in: {topic: in, format: avro, schema: {subject: out-value}}}\n"+
 			"sinks: {out: {from: in, topic: out}}", offline.Options{}).
 			run(values(out)...).want("out", `{"at":"`+c.want+`"}`)
 	}
 }
 
-func TestTheGreatestTimestampOfPlainAvroIsFinite(t *testing.T) {
-	r := newRig(t)
-	in := r.avro("in-value", `{"type":"record","name":"Row","fields":[
-		{"name":"at","type":{"type":"long","logicalType":"timestamp-micros"}}]}`)
-	r.start("sources: {in: {topic: in, format: avro}}\nsinks: {out: {from: in, topic: out}}", offline.Options{}).
-		run(values(in(fields{"at": int64(9223372036854775807)}))...).
-		want("out", `{"at":"+294247-01-10T04:00:54.775807Z"}`)
+func TestACopyKeepsTheNumberOfAnInfinity(t *testing.T) {
+	for _, c := range timeColumns {
+		r := newRig(t)
+		in := r.avro("in-value", avroRow("Row", c.kind, c.name))(fields{"at": c.value})
+		out := r.start("sources: {in: {topic: in, format: avro}}\n"+
+			"sinks: {out: {from: in, topic: out, format: avro, schema: {subject: in-value, version: latest}}}",
+			offline.Options{}).
+			run(values(in)...).Output("out")[0].Value
+		if !bytes.Equal(out, in) {
+			t.Errorf("%s %v: got %x, want %x", c.name, c.value, out, in)
+		}
+	}
+}
+
+func TestTheTimestampsOfDebezium38AreInfiniteOnlyInTheTypesOfConnect(t *testing.T) {
+	const connect = `,"connect.name":"org.apache.kafka.connect.data.Timestamp"`
+	for _, c := range []struct {
+		attributes string
+		value      any
+		want       string
+	}{
+		{`"long","logicalType":"timestamp-micros"`, int64(9223372036854775807), "+294247-01-10T04:00:54.775807Z"},
+		{`"long","logicalType":"timestamp-millis"`, int64(9223372036825200000), "+292278994-08-16T23:00:00.000Z"},
+		{`"long","logicalType":"timestamp-millis"`, int64(-9223372036832400000), "-292275055-05-16T23:00:00.000Z"},
+		// With time.precision.mode=connect, a type has both attributes.
+		{`"long","logicalType":"timestamp-millis"` + connect, int64(9223372036825200000), "infinity"},
+	} {
+		r := newRig(t)
+		in := r.avro("in-value", `{"type":"record","name":"Row","fields":[{"name":"at","type":{"type":`+c.attributes+`}}]}`)
+		r.start("sources: {in: {topic: in, format: avro}}\nsinks: {out: {from: in, topic: out}}", offline.Options{}).
+			run(values(in(fields{"at": c.value}))...).
+			want("out", `{"at":"`+c.want+`"}`)
+	}
 }
 
 func TestAZonedTimestampNeedsItsOwnFormOnlyInJSON(t *testing.T) {

@@ -14,6 +14,7 @@ import (
 const (
 	timeOption = ", 'weir.encoding.time' = "
 	adaptive   = timeOption + "'adaptive'"
+	isoString  = timeOption + "'isostring'"
 )
 
 // withValue returns an event of the row 1, in the format that the options name.
@@ -45,6 +46,11 @@ func TestValuesWithoutASchema(t *testing.T) {
 		{"TIMESTAMP(9)", "", "1772359200123456789", "2026-03-01 10:00:00.123456789", false},
 		{"TIMESTAMP", adaptive, "1772359200123", "1970-01-21 12:19:19.200123", true},
 		{"TIMESTAMP", timeOption + "'connect'", "1772359200123", "2026-03-01 10:00:00.123", false},
+		// Debezium 3.8 writes these for PostgreSQL's infinities.
+		{"DATE", "", "2146033979", "9999-12-31", false},
+		{"DATE", isoString, `"+5877611-06-21Z"`, "9999-12-31", false},
+		{"TIMESTAMP(3)", isoString, `"+292278994-08-16T23:00:00Z"`, "9999-12-31 23:59:59.999", false},
+		{"TIMESTAMP(3)", isoString, `"-292275055-05-16T23:00:00Z"`, "0001-01-01 00:00:00", false},
 		{"TIME", adaptive, "80338721", "00:01:20", true},
 		{"TIME(3)", "", "30600000", "08:30:00", false},
 		{"TIME", "", "30600000000", "08:30:00", false},

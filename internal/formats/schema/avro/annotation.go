@@ -49,12 +49,6 @@ func (l logicalType) isDecimal() bool { return l >= logicalDecimal && l <= logic
 type annotation struct {
 	logical          logicalType
 	precision, scale int
-	// connect is true for a timestamp that only connect.name marks. Its infinities have further numbers.
-	connect bool
-}
-
-func (a annotation) isSameType(b annotation) bool {
-	return a.logical == b.logical && a.precision == b.precision && a.scale == b.scale
 }
 
 // annotationOf returns the logical type that the attributes give n. As the specification demands,
@@ -117,7 +111,7 @@ func connectAnnotation(n *node, attributes object) annotation {
 	case schema.Time:
 		return annotation{logical: logicalTime, scale: scale}
 	case schema.Timestamp:
-		return annotation{logical: logicalTimestamp, scale: scale, connect: true}
+		return annotation{logical: logicalTimestamp, scale: scale}
 	}
 	return annotation{}
 }
@@ -130,7 +124,7 @@ func decimalAnnotation(precision, scale any) annotation {
 	if !precisionOK || !scaleOK || p < 0 {
 		return annotation{}
 	}
-	return annotation{logical: logicalDecimal, precision: p, scale: s}
+	return annotation{logicalDecimal, p, s}
 }
 
 // intAttribute reads a number or a string of digits, and reports false for anything else. A missing

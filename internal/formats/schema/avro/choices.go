@@ -137,7 +137,7 @@ func (c *choiceCheck) hides(a, b *node, t *schema.Type) bool {
 func (n *node) includes(other *node) bool {
 	return !slices.ContainsFunc(other.alternatives(), func(o *node) bool {
 		return !slices.ContainsFunc(n.alternatives(), func(b *node) bool {
-			return b == o || b.kind == o.kind && b.kind < kindFixed && b.isSameType(o.annotation)
+			return b == o || b.kind == o.kind && b.kind < kindFixed && b.annotation == o.annotation
 		})
 	})
 }

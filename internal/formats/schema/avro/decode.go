@@ -219,10 +219,10 @@ func (d *decoder) annotated(dst []byte, s *step) []byte {
 	case logicalTime:
 		return logical.AppendTime(dst, d.whole(s.writer), s.scale)
 	case logicalTimestamp:
-		if d.key {
+		switch {
+		case d.key:
 			return logical.AppendTimestamp(dst, d.whole(s.writer), s.scale)
-		}
-		if s.connect {
+		case s.writer.connect:
 			return logical.AppendConnectTimestamp(dst, d.whole(s.writer), s.scale)
 		}
 		return logical.AppendTimestampOrInfinity(dst, d.whole(s.writer), s.scale)

@@ -14,7 +14,8 @@ import (
 
 // Fingerprint implements schema.Lossy. sum is a hash of the schema, by which a sink can tell that it
 // has the schema of the source. ok is true only if JSON can lose something of a payload: which
-// branch of a union was written, or the UTC offset of a Debezium ZonedTimestamp.
+// branch of a union was written, the UTC offset of a Debezium ZonedTimestamp, or which number stood
+// for an infinity.
 func (m *message) Fingerprint() (sum uint64, ok bool) {
 	f := fingerprint{hash: fnv.New64a(), seen: map[*node]int{}}
 	f.add(m.root)
@@ -37,8 +38,8 @@ func (f *fingerprint) add(n *node) {
 		return
 	}
 	f.seen[n] = len(f.seen)
-	f.lossy = f.lossy || n.zoned || n.isChoice()
-	fmt.Fprintf(f.hash, "%d {%d %d %d} %q %d %q(", n.kind, n.logical, n.precision, n.scale, n.name, n.width, n.symbols)
+	f.lossy = f.lossy || n.zoned || n.connect || n.isChoice()
+	fmt.Fprintf(f.hash, "%d %v %q %d %q(", n.kind, n.annotation, n.name, n.width, n.symbols)
 	for _, field := range n.fields {
 		fmt.Fprintf(f.hash, "%q", field.name)
 		f.add(field.typ)

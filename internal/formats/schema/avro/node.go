@@ -45,6 +45,9 @@ type node struct {
 	annotation
 	// zoned marks a string that holds Debezium's ZonedTimestamp.
 	zoned bool
+	// connect marks a date or a timestamp of Kafka Connect or Debezium, which has several numbers for
+	// each infinity.
+	connect bool
 	// name and aliases are the full names of a record, an enum or a fixed.
 	name    string
 	aliases []string

@@ -157,6 +157,8 @@ func (p *parser) definition(attributes object, namespace string) (n *node, err e
 	}
 	n.annotation = annotationOf(n, attributes)
 	n.zoned = n.kind == kindString && attributes["connect.name"] == logical.ZonedTimestamp
+	inConnect := connectAnnotation(n, attributes).logical
+	n.connect = inConnect == logicalDate || inConnect == logicalTimestamp
 	return n, nil
 }
 

@@ -17,15 +17,21 @@ const (
 type infinities [2]int64
 
 var (
+	// Weir writes these. The timestamps are those of Debezium 3.1 to 3.6, and the dates those of 3.8,
+	// which sort as they should in any reader.
 	infiniteMillis = infinities{9223372036825200, -9223372036832400}
 	infiniteMicros = infinities{9223372036825200000, -9223372036832400000}
-	// For a date, Debezium's count of days overflows an int32. It gives other numbers in the
+	infiniteDays   = infinities{2146033979, -2147472691}
+
+	// In Debezium 3.1 to 3.6, the count of days overflows an int32. It gives other numbers in the
 	// connector's snapshot than in later changes.
-	infiniteDays         = infinities{-2147472692, -2147472691}
-	infiniteSnapshotDays = infinities{-622191234, -625821272}
-	// Debezium 3.8 writes these instead. Its milliseconds have the numbers of infiniteMicros.
-	saturatedMicros = infinities{math.MaxInt64, math.MinInt64}
-	signedDays      = infinities{2146033979, -2147472691}
+	wrappedDays         = infinities{-2147472692, -2147472691}
+	wrappedSnapshotDays = infinities{-622191234, -625821272}
+
+	// These are the timestamps of Debezium 3.8. They stand for infinity only in a type of Kafka Connect
+	// or Debezium. Other producers use them as times, which a copy must keep.
+	connectMillis = infiniteMicros
+	connectMicros = infinities{math.MaxInt64, math.MinInt64}
 
 	infinityJSON = [2]string{`"` + Infinity + `"`, `"` + NegativeInfinity + `"`}
 )
@@ -67,20 +73,22 @@ func (n *infinities) count(value []byte) (count int64, ok bool) {
 // AppendTimestampOrInfinity appends a timestamp as a JSON string, or the word for infinity if count
 // stands for that.
 func AppendTimestampOrInfinity(dst []byte, count int64, scale int) []byte {
-	text := infiniteTimestamps(scale).json(count)
-	if scale == 3 {
-		text = cmp.Or(text, infiniteMicros.json(count))
-	}
-	if text != "" {
+	if text := infiniteTimestamps(scale).json(count); text != "" {
 		return append(dst, text...)
 	}
 	return AppendTimestamp(dst, count, scale)
 }
 
-// AppendConnectTimestamp is AppendTimestampOrInfinity for a type of Kafka Connect or Debezium. Only there do
-// the limits of an int64 stand for infinity. Other producers use them as times, which a copy must keep.
+// AppendConnectTimestamp is AppendTimestampOrInfinity for a type of Kafka Connect or Debezium.
 func AppendConnectTimestamp(dst []byte, count int64, scale int) []byte {
-	if text := saturatedMicros.json(count); scale == 6 && text != "" {
+	var further *infinities
+	switch scale {
+	case 3:
+		further = &connectMillis
+	case 6:
+		further = &connectMicros
+	}
+	if text := further.json(count); text != "" {
 		return append(dst, text...)
 	}
 	return AppendTimestampOrInfinity(dst, count, scale)
@@ -90,7 +98,7 @@ func AppendConnectTimestamp(dst []byte, count int64, scale int) []byte {
 // that.
 func AppendDateOrInfinity(dst []byte, days int32) []byte {
 	count := int64(days)
-	if text := cmp.Or(infiniteDays.json(count), infiniteSnapshotDays.json(count), signedDays.json(count)); text != "" {
+	if text := cmp.Or(infiniteDays.json(count), wrappedDays.json(count), wrappedSnapshotDays.json(count)); text != "" {
 		return append(dst, text...)
 	}
 	return AppendDate(dst, days)

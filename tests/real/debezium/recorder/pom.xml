@@ -7,7 +7,7 @@
   <version>1</version>
   <packaging>pom</packaging>
   <properties>
-    <debezium>3.6.1.Final</debezium>
+    <debezium>3.8.0.Final</debezium>
   </properties>
   <dependencies>
     <dependency>
