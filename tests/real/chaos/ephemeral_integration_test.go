@@ -4,6 +4,7 @@ package chaos
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -54,7 +55,7 @@ func newDeployment(t *testing.T, set ...func(*pipeline)) (d *deployment, finish 
 // newDeploymentOf is newDeployment with any number of pods.
 func newDeploymentOf(t *testing.T, pods int, set ...func(*pipeline)) (d *deployment, finish func()) {
 	seed := testrun.Number(t, "SEED", 1)
-	d = &deployment{bed: idleBed(t, seed, set...), expect: pods}
+	d = &deployment{bed: idleBed(t, seed, set...)}
 	d.file = d.writePipeline()
 	d.startFeed(seed)
 	d.add(pods)
@@ -139,9 +140,10 @@ func TestDeploymentFaults(t *testing.T) {
 	finish()
 }
 
-// add starts new pods.
+// add starts new pods. The first call tells how many the deployment usually has.
 func (d *deployment) add(count int) []*member {
 	d.t.Helper()
+	d.expect = cmp.Or(d.expect, count)
 	for range count {
 		m := d.newMember(d.created, d.program, d.file)
 		m.http = ports.Free(d.t)
