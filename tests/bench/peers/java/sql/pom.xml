@@ -39,7 +39,7 @@
     <dependency>
       <groupId>org.apache.flink</groupId>
       <artifactId>flink-sql-avro-confluent-registry</artifactId>
-      <version>2.2.0</version>
+      <version>${flink.version}</version>
       <exclusions>
         <exclusion> <!-- the jar contains them, and Confluent's are not on Maven Central -->
           <groupId>*</groupId>
@@ -70,7 +70,7 @@
     <dependency>
       <groupId>org.apache.flink</groupId>
       <artifactId>flink-sql-connector-kafka</artifactId>
-      <version>5.0.0-2.2</version>
+      <version>5.1.0-2.3</version>
     </dependency>
   </dependencies>
 </project>
