@@ -201,6 +201,22 @@ func TestACopyKeepsTheNumberOfAnInfinity(t *testing.T) {
 	}
 }
 
+// A key with other bytes would be another row for each consumer of an upsert topic.
+func TestAComputedKeyHasTheSameInfiniteDateInEachRelease(t *testing.T) {
+	const released = -2147472692
+	for _, option := range []string{"key: at", `key: '{"at": at}', key_schema: {subject: given-key, version: 1}`} {
+		r := newRig(t)
+		r.avro("given-key", avroRow("Key", "int", "Date"))
+		in := r.avro("in-value", avroRow("Row", "int", "Date"))(fields{"at": released})
+		key := r.start("sources: {in: {topic: in, format: avro}}\n"+
+			"sinks: {out: {from: in, topic: out, key_format: avro, "+option+"}}", offline.Options{}).
+			run(values(in)...).Output("out")[0].Key
+		if !bytes.HasSuffix(key, binary.AppendVarint(nil, released)) {
+			t.Errorf("got the key %x with the schema %s, want the number %d", key, r.schemaOf(key), released)
+		}
+	}
+}
+
 func TestTheTimestampsOfDebezium38AreInfiniteOnlyInTheTypesOfConnect(t *testing.T) {
 	const connect = `,"connect.name":"org.apache.kafka.connect.data.Timestamp"`
 	for _, c := range []struct {

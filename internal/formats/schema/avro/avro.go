@@ -39,7 +39,7 @@ func (format) Parse(source schema.Source) (schema.Schema, error) {
 	if err != nil {
 		return nil, fmt.Errorf("invalid Avro schema: %w", err)
 	}
-	return newMessage(root, root, nil), nil
+	return newMessage(root, root, schema.View{}), nil
 }
 
 // message implements both schema.Schema and schema.Message. They are separate interfaces because one
@@ -49,17 +49,17 @@ type message struct {
 	// selected is root, or the branch of a top-level union that Named has selected. An encoder
 	// writes only that branch.
 	selected *node
-	// columns are those of a table, or nil. bound is root as a reader with those columns; see columns.go.
-	columns *schema.Type
-	bound   *node
-	typ     func() *schema.Type
+	// bound is root as a reader with the columns of view; see columns.go.
+	view  schema.View
+	bound *node
+	typ   func() *schema.Type
 }
 
-func newMessage(root, selected *node, columns *schema.Type) *message {
+func newMessage(root, selected *node, v schema.View) *message {
 	b := binder{}
 	return &message{
-		root: root, selected: selected, columns: columns, bound: b.root(root, columns),
-		typ: sync.OnceValue(func() *schema.Type { return typeOf(b.root(selected, columns)) }),
+		root: root, selected: selected, view: v, bound: b.root(root, v.Columns),
+		typ: sync.OnceValue(func() *schema.Type { return typeOf(b.root(selected, v.Columns)) }),
 	}
 }
 
@@ -75,7 +75,7 @@ func (m *message) Named(name string) (schema.Message, error) {
 		case n.name == "":
 			continue
 		case n.name == name:
-			return newMessage(m.root, n, m.columns), nil
+			return newMessage(m.root, n, m.view), nil
 		case shortName(n.name) == name:
 			found = append(found, n)
 		}
@@ -83,7 +83,7 @@ func (m *message) Named(name string) (schema.Message, error) {
 	}
 	switch {
 	case len(found) == 1:
-		return newMessage(m.root, found[0], m.columns), nil
+		return newMessage(m.root, found[0], m.view), nil
 	case len(found) > 1:
 		return nil, fmt.Errorf("the name %s is ambiguous: give a full name, such as %s or %s",
 			name, found[0].name, found[1].name)

@@ -30,7 +30,7 @@ func isMark(branch *node, want *schema.Type) bool {
 }
 
 // As implements schema.Adaptable. The columns have no effect on an encoder, which takes each form.
-func (m *message) As(v schema.View) schema.Message { return newMessage(m.root, m.selected, v.Columns) }
+func (m *message) As(v schema.View) schema.Message { return newMessage(m.root, m.selected, v) }
 
 // binding is a type with its column.
 type binding struct {

@@ -21,6 +21,8 @@ var (
 // encoder turns JSON and rows into the binary encoding by walking the nodes of the schema.
 type encoder struct {
 	root *node
+	// isKey is true if the payloads are the keys of records.
+	isKey bool
 	// prefix is set if root is one branch of a top-level union, chosen by message.Named. It is the
 	// encoded index of that branch, with which each payload must begin.
 	prefix []byte
@@ -44,7 +46,7 @@ type encoder struct {
 
 // NewEncoder implements schema.Message.
 func (m *message) NewEncoder() (schema.Encoder, error) {
-	e := &encoder{root: m.selected}
+	e := &encoder{root: m.selected, isKey: m.view.IsKey}
 	if m.selected != m.root {
 		e.prefix = appendInt(nil, slices.Index(m.root.branches, m.selected))
 	}

@@ -17,6 +17,10 @@ func (e *encoder) annotated(dst []byte, n *node, value []byte) ([]byte, error) {
 			return binary.AppendVarint(dst, count), nil
 		}
 	}
+	if n.logical == logicalDate && e.isKey {
+		days, err := logical.ParseKeyDate(value)
+		return binary.AppendVarint(dst, int64(days)), err
+	}
 	return encodeAnnotated(dst, n, value)
 }
 

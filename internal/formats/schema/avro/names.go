@@ -22,7 +22,7 @@ func (m *message) Branches() (branches []schema.Message) {
 		if b.kind == kindNull {
 			branches = append(branches, nil)
 		} else {
-			branches = append(branches, newMessage(m.root, b, m.columns))
+			branches = append(branches, newMessage(m.root, b, m.view))
 		}
 	}
 	return branches

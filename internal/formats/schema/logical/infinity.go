@@ -3,6 +3,7 @@ package logical
 import (
 	"cmp"
 	"math"
+	"slices"
 )
 
 // The texts of PostgreSQL's infinite dates and timestamps. They sort after and before the text of
@@ -16,12 +17,16 @@ const (
 // order.
 type infinities [2]int64
 
+type timestampInfinities struct{ millis, micros infinities }
+
 var (
 	// Weir writes these. The timestamps are those of Debezium 3.1 to 3.6, and the dates those of 3.8,
-	// which sort as they should in any reader.
-	infiniteMillis = infinities{9223372036825200, -9223372036832400}
-	infiniteMicros = infinities{9223372036825200000, -9223372036832400000}
-	infiniteDays   = infinities{2146033979, -2147472691}
+	// which sort as they should in any reader. The exception is ParseKeyDate.
+	infiniteTimestamps = timestampInfinities{
+		millis: infinities{9223372036825200, -9223372036832400},
+		micros: infinities{9223372036825200000, -9223372036832400000},
+	}
+	infiniteDays = infinities{2146033979, -2147472691}
 
 	// In Debezium 3.1 to 3.6, the count of days overflows an int32. It gives other numbers in the
 	// connector's snapshot than in later changes.
@@ -30,19 +35,21 @@ var (
 
 	// These are the timestamps of Debezium 3.8. They stand for infinity only in a type of Kafka Connect
 	// or Debezium. Other producers use them as times, which a copy must keep.
-	connectMillis = infiniteMicros
-	connectMicros = infinities{math.MaxInt64, math.MinInt64}
+	connectTimestamps = timestampInfinities{
+		millis: infiniteTimestamps.micros,
+		micros: infinities{math.MaxInt64, math.MinInt64},
+	}
 
 	infinityJSON = [2]string{`"` + Infinity + `"`, `"` + NegativeInfinity + `"`}
 )
 
-// infiniteTimestamps returns nil for a scale that has no infinities.
-func infiniteTimestamps(scale int) *infinities {
+// at returns nil for a scale that has no infinities.
+func (t *timestampInfinities) at(scale int) *infinities {
 	switch scale {
 	case 3:
-		return &infiniteMillis
+		return &t.millis
 	case 6:
-		return &infiniteMicros
+		return &t.micros
 	}
 	return nil
 }
@@ -73,7 +80,7 @@ func (n *infinities) count(value []byte) (count int64, ok bool) {
 // AppendTimestampOrInfinity appends a timestamp as a JSON string, or the word for infinity if count
 // stands for that.
 func AppendTimestampOrInfinity(dst []byte, count int64, scale int) []byte {
-	if text := infiniteTimestamps(scale).json(count); text != "" {
+	if text := infiniteTimestamps.at(scale).json(count); text != "" {
 		return append(dst, text...)
 	}
 	return AppendTimestamp(dst, count, scale)
@@ -81,14 +88,7 @@ func AppendTimestampOrInfinity(dst []byte, count int64, scale int) []byte {
 
 // AppendConnectTimestamp is AppendTimestampOrInfinity for a type of Kafka Connect or Debezium.
 func AppendConnectTimestamp(dst []byte, count int64, scale int) []byte {
-	var further *infinities
-	switch scale {
-	case 3:
-		further = &connectMillis
-	case 6:
-		further = &connectMicros
-	}
-	if text := further.json(count); text != "" {
+	if text := connectTimestamps.at(scale).json(count); text != "" {
 		return append(dst, text...)
 	}
 	return AppendTimestampOrInfinity(dst, count, scale)
@@ -102,6 +102,35 @@ func AppendDateOrInfinity(dst []byte, days int32) []byte {
 		return append(dst, text...)
 	}
 	return AppendDate(dst, days)
+}
+
+// ParseKeyDate is ParseDate for an Avro key. Consumers compare the bytes of keys, so an infinity
+// has the number that each release has written there, although it sorts at the wrong end.
+func ParseKeyDate(value []byte) (int32, error) {
+	if days, ok := wrappedDays.count(value); ok {
+		return int32(days), nil
+	}
+	return ParseDate(value)
+}
+
+// UniqueDate returns days, but one number for all those that stand for the same infinity.
+func UniqueDate(days int32) int32 {
+	return int32(infiniteDays.replace(int64(days), &wrappedDays, &wrappedSnapshotDays))
+}
+
+// UniqueMicros is UniqueDate for a timestamp in microseconds.
+func UniqueMicros(count int64) int64 {
+	return infiniteTimestamps.micros.replace(count, &connectTimestamps.micros)
+}
+
+// replace returns the number of n for an infinity of others, and otherwise count.
+func (n *infinities) replace(count int64, others ...*infinities) int64 {
+	for _, other := range others {
+		if i := slices.Index(other[:], count); i >= 0 {
+			return n[i]
+		}
+	}
+	return count
 }
 
 // InfiniteDate returns Infinity or NegativeInfinity if value is the JSON that Debezium writes for

@@ -19,7 +19,7 @@ func ParseTimestamp(value []byte, scale int) (int64, error) {
 	if IsNumber(value) {
 		return ParseInt(value, 64)
 	}
-	if count, ok := infiniteTimestamps(scale).count(value); ok {
+	if count, ok := infiniteTimestamps.at(scale).count(value); ok {
 		return count, nil
 	}
 	seconds, nanos, err := ParseInstant(value)

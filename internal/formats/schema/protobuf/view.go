@@ -21,7 +21,7 @@ func (m *message) As(v schema.View) schema.Message {
 	return &message{file: m.file, descriptor: m.descriptor, typ: typ, view: v}
 }
 
-// viewOf returns the zero View unless m is a Protobuf message that is bound to columns.
+// viewOf returns the zero View unless m is a Protobuf message.
 func viewOf(m schema.Message) schema.View {
 	if m, ok := m.(*message); ok {
 		return m.view

@@ -15,9 +15,8 @@ import (
 // bind returns m in the JSON form that o.View chooses. As in Flink, a table writes a null as an unset
 // field. A key does not, because the rows with null and with 0 would overwrite each other.
 func (o Options) bind(m schema.Message) schema.Message {
-	o.View.OmitsNulls = o.View.Columns != nil && !o.Key
+	o.View.OmitsNulls, o.View.IsKey = o.View.Columns != nil && !o.Key, o.Key
 	if adaptable, ok := m.(schema.Adaptable); ok && o.View != (schema.View{}) {
-		o.View.IsKey = o.Key
 		return adaptable.As(o.View)
 	}
 	return m

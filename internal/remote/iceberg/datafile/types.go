@@ -7,6 +7,7 @@ import (
 	ice "github.com/apache/iceberg-go"
 	"github.com/parquet-go/parquet-go"
 
+	"github.com/weirstream/weir/internal/formats/schema/logical"
 	"github.com/weirstream/weir/internal/remote/files/parquetfile"
 )
 
@@ -91,6 +92,21 @@ func (l *Leaf) Serialize(dst []byte, v parquet.Value) []byte {
 		short = short[1:]
 	}
 	return append(dst, short...)
+}
+
+// AsKey returns the form in which a value of a key column is compared. An infinite date or timestamp has
+// several numbers, depending on the release of Debezium or Weir that wrote it, and all are one key.
+func (l *Leaf) AsKey(v parquet.Value) parquet.Value {
+	if v.IsNull() {
+		return v
+	}
+	switch l.Type.(type) {
+	case ice.DateType:
+		return parquet.Int32Value(logical.UniqueDate(v.Int32()))
+	case ice.TimestampType, ice.TimestampTzType:
+		return parquet.Int64Value(logical.UniqueMicros(v.Int64()))
+	}
+	return v
 }
 
 // Unscaled returns an int or a decimal of any storage in big-endian two's complement.

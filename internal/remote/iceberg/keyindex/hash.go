@@ -27,12 +27,13 @@ func Compare(a, b Hash) int {
 func (x *Index) Hash(key parquet.Row) Hash {
 	text := x.text[:0]
 	for i, v := range key {
-		_, isDecimal := x.layout.Leaves[i].Type.(ice.DecimalType)
+		leaf := x.layout.Leaves[i]
+		_, isDecimal := leaf.Type.(ice.DecimalType)
 		switch kind := v.Kind(); {
 		case v.IsNull():
 			text = append(text, 0)
 		case isDecimal, kind == parquet.Int32, kind == parquet.Int64:
-			wide := datafile.Unscaled(v)
+			wide := datafile.Unscaled(leaf.AsKey(v))
 			text = append(append(text, 1), wide[:]...)
 		default:
 			start := len(text)

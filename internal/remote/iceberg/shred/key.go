@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/fixedwidth"
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/remote/files/parquetfile"
+	"github.com/weirstream/weir/internal/remote/iceberg/datafile"
 )
 
 // The key columns come from a record's Kafka key, because a tombstone has no value. The forms of a
@@ -22,6 +23,7 @@ var errNotParts = errors.New("the key has other parts")
 
 type keyColumn struct {
 	*parquetfile.Node
+	leaf *datafile.Leaf
 	// place is the column's index among those of the table.
 	place int
 	// plain is the memory of the column's value.
@@ -131,7 +133,7 @@ func (s *Shredder) splitEnvelope(object []byte) error {
 // it.
 func (s *Shredder) checkKey() error {
 	for i, n := range s.key {
-		if !parquet.Equal(s.Value(n.First), s.keyValues[i]) {
+		if !parquet.Equal(n.leaf.AsKey(s.Value(n.First)), n.leaf.AsKey(s.keyValues[i])) {
 			return fmt.Errorf("key column %s: the record's key differs from the field of this name; "+
 				"give the records that field as their key", n.Name)
 		}

@@ -40,7 +40,9 @@ func New(layout *datafile.Layout, t *iceberg.Target, leftOut func(field []byte))
 	}
 	s.Shredder, s.substitutes = parquetfile.NewShredder(root, policy), make([][]byte, len(root.Children))
 	for _, name := range t.Key {
-		s.key = append(s.key, keyColumn{Node: root.Children[root.Fields[name]], place: root.Fields[name]})
+		place := root.Fields[name]
+		n := root.Children[place]
+		s.key = append(s.key, keyColumn{Node: n, leaf: layout.Leaves[n.First], place: place})
 	}
 	return s
 }
