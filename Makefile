@@ -118,11 +118,15 @@ SQL_SUITE := ./tests/offline/sql
 SQL_HALF := '^Test[A-Q]'
 # To cache the result of that suite, go test would log and hash millions of reads of the environment.
 SQL_TEST = $(GO_TEST) -count=1
+# With all their seeds, these two compute for minutes. They get a turn of their own, in which no other package takes their processors.
+BUSY_SUITES := ./tests/virtual/life ./tests/offline/oracle
+OWN_TURN := $(SQL_SUITE) $(BUSY_SUITES)
 test-all: ## all tests that need nothing but Go, with all their seeds
 	$(GO) list -export -test $(SQL_SUITE) >/dev/null
 	$(SQL_TEST) -run $(SQL_HALF) $(SQL_SUITE) & half=$$!; $(SQL_TEST) -skip $(SQL_HALF) $(SQL_SUITE); failed=$$?; \
 	wait $$half || failed=1; \
-	$(GO_TEST) $(filter-out $(SQL_SUITE),$(LONGEST)) $(filter-out %$(SQL_SUITE:.%=%),$(shell $(GO) list ./... || echo ./listing-failed)) && exit $$failed
+	$(GO_TEST) $(BUSY_SUITES) || failed=1; \
+	$(GO_TEST) $(filter-out $(OWN_TURN),$(LONGEST)) $(filter-out $(addprefix %,$(OWN_TURN:.%=%)),$(shell $(GO) list ./... || echo ./listing-failed)) && exit $$failed
 
 # The race detector needs cgo, but only in the test binaries. The tag keeps the zstd of Pebble that the shipped binary has.
 RACE_TEST = CGO_ENABLED=1 $(GO) test -race -tags pebblegozstd -ldflags=-s -p 3 -parallel 3
