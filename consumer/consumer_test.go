@@ -31,7 +31,7 @@ type fixture struct {
 
 func newFixture(t *testing.T) *fixture {
 	t.Helper()
-	fake := kafkatest.Fake(t, kfake.NumBrokers(2), kfake.SeedTopics(2, "in")).Cluster
+	fake := kafkatest.Fake(t, kfake.NumBrokers(2), kfake.SeedTopics(2, "in"), kafkatest.HeldFetches()).Cluster
 	c, err := kafka.Open(t.Context(), kafka.Options{Brokers: fake.ListenAddrs(), Network: virtual.NetworkOf(t)})
 	if err != nil {
 		t.Fatal(err)

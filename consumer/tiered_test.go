@@ -16,7 +16,7 @@ import (
 
 // oneBroker returns a cluster with the topic "in" of two partitions, and a consumer that has not started.
 func oneBroker(t *testing.T) (*kafkatest.FakeCluster, *fixture, *Consumer) {
-	k := kafkatest.Fake(t, kfake.NumBrokers(1), kfake.SeedTopics(2, "in"))
+	k := kafkatest.Fake(t, kfake.NumBrokers(1), kfake.SeedTopics(2, "in"), kafkatest.HeldFetches())
 	cluster, err := kafka.Open(t.Context(), kafka.Options{Brokers: k.Brokers(), Network: virtual.NetworkOf(t)})
 	if err != nil {
 		t.Fatal(err)

@@ -16,7 +16,7 @@ import (
 // A recovery may search an output for a marker, back to the start of its log.
 func TestARecoveryReadsTieredStorage(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
-		k := kafkatest.Fake(t, kfake.NumBrokers(1))
+		k := kafkatest.Fake(t, kfake.NumBrokers(1), kafkatest.HeldFetches())
 		k.CreateExactTopic("out", 1)
 		k.Produce("out", kafkatest.Record{Value: []byte("old")})
 		k.MoveToTieredStorage("out", 8*time.Second)

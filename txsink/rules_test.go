@@ -61,9 +61,9 @@ func (w *wiretap) of(keys ...kmsg.Key) []kmsg.Request {
 }
 
 // fake returns a stand on a kfake that its wiretap listens to.
-func fake(t *testing.T) (*stand, *kafkatest.FakeCluster, *wiretap) {
+func fake(t *testing.T, opts ...kfake.Opt) (*stand, *kafkatest.FakeCluster, *wiretap) {
 	t.Helper()
-	f := kafkatest.Fake(t)
+	f := kafkatest.Fake(t, opts...)
 	return newStand(t, f.Endpoint), f, tap(f)
 }
 
@@ -136,7 +136,7 @@ func TestRule01ARecoveryInsistsOnTheFence(t *testing.T) {
 // TestALongLedgerIsReadSlowly: it is held back only while nothing comes.
 func TestALongLedgerIsReadSlowly(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
-		s, f, _ := fake(t)
+		s, f, _ := fake(t, kafkatest.HeldFetches())
 		w := witness(1, record.Identity{})
 		w.Version, w.Job = 2, s.job()
 		for i := range int32(1000) {

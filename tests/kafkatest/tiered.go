@@ -5,8 +5,15 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
+
+// HeldFetches is the option for a cluster that holds one fetch after another with SleepControl, as
+// MoveToTieredStorage does. In kfake's usual mode, a request that sleeps just as the previous one of its
+// connection ends can get two goroutines that wake it, which is a data race. With this option, kfake may
+// serve a request before a held one of the same connection.
+func HeldFetches() kfake.Opt { return kfake.SleepOutOfOrder() }
 
 // TieredStorage imitates the tiered storage of Kafka 3.6, which cancels a read once the wait of its
 // fetch is over.

@@ -11,7 +11,7 @@ import (
 
 // withOneRecord returns a client of a cluster whose topic "t" has the record "a".
 func withOneRecord(t *testing.T) (*kafkatest.FakeCluster, *Client, *Topic) {
-	k := kafkatest.Fake(t)
+	k := kafkatest.Fake(t, kafkatest.HeldFetches())
 	k.CreateExactTopic("t", 1)
 	k.Produce("t", value("a"))
 	c := open(t, kafka.Options{Brokers: k.Brokers(), Network: virtual.NetworkOf(t)})
